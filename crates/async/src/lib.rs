@@ -39,6 +39,7 @@
 //! | task | names |
 //! |---|---|
 //! | build a scenario and check it | [`program`], [`blocking_program`], [`executable`], [`Program`]; for all settings, [`Program::scenario`] |
+//! | test one fixed sequence of faults | [`Program::client_script`], or [`Program::script`] with [`Script`] and [`Hosted`] |
 //! | run different programs side by side | [`cluster`], [`Group`] |
 //! | give a program its arguments and files | [`Setup`] |
 //! | test a storage engine against crashes and disk errors | [`storage`] |
@@ -85,6 +86,12 @@ pub use programs::{
 };
 #[doc(inline)]
 pub use sim::{Case, Claim, End, Finding, Limits, Outcome, Record};
+
+// Scripts.
+#[doc(inline)]
+pub use programs::host::Hosted;
+#[doc(inline)]
+pub use sim::Script;
 
 // Within a program.
 #[doc(inline)]

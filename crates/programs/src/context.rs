@@ -14,10 +14,10 @@ use crate::operation::ClientOperation;
 use crate::record;
 use crate::vocabulary::packet::process_at;
 
-/// The time until the heal, for a node that boots during the warm-up.
+/// The time until the heal, for a process that boots during the warm-up, or whose script decides it.
 pub(crate) const UNKNOWN: Duration = Duration::MAX;
 
-/// The interval at which such a node polls for the heal.
+/// The interval at which such a process polls for the heal.
 const HEAL_POLL: Duration = Duration::from_millis(100);
 
 /// What a program knows about the cluster, and about its own place in it.

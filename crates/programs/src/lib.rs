@@ -17,6 +17,7 @@
 //! | `inspector` | answers the questions of nodes about their machine code |
 //! | `code` | the machine code of executables and its coverage, with the feature `breakpoints` |
 //! | `checks` | judges operations and assertions |
+//! | `steps` | the steps of a script, as a client takes them |
 //! | `context` | what a program knows about the cluster |
 //! | `vocabulary` | the types in events, and the packets of the simulated network |
 //! | `operation` | the type of the answer to each operation |
@@ -39,6 +40,7 @@ pub mod launch;
 pub mod operation;
 pub mod postgres;
 pub mod record;
+mod steps;
 pub mod stock;
 pub mod storage;
 pub mod supervision;

@@ -8,6 +8,7 @@ use std::fmt::{self, Debug};
 use oracle::linearizability::Answer;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use sim::scripting::ScriptRequest;
 use sim::{Fact, interned};
 
 /// A message of a program to its [host](crate::host::Hosted).
@@ -19,6 +20,7 @@ pub(crate) enum ProgramMessage {
     Responded { ordinal: u32, reply: Recorded },
     Finished,
     Restart(String),
+    Script(ScriptRequest),
 }
 
 /// A value that a program has recorded. A trace shows it as the program would.
@@ -153,6 +155,11 @@ pub(crate) fn finished() {
 /// Asks for the end of this process, and for a new one. It takes effect once all threads wait.
 pub(crate) fn restart(reason: &str) {
     tell(|| ProgramMessage::Restart(reason.into()));
+}
+
+/// Makes a request to the script. The host writes the answer to stdin.
+pub(crate) fn ask_script(request: ScriptRequest) {
+    tell(|| ProgramMessage::Script(request));
 }
 
 fn tell(message: impl FnOnce() -> ProgramMessage) {

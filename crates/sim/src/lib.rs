@@ -221,6 +221,13 @@ pub mod protocol {
     pub use crate::judge::calls::{AnyCalls, AnyValue, CallChecks, FinalCalls};
 }
 
+/// The parts of a script that a hosted client needs to take its steps.
+pub mod scripting {
+    pub use crate::engine::process::script::{ScriptRequest, ScriptStep};
+    pub use crate::engine::process::{ask_script, take_script_answer};
+    pub use crate::engine::script::{place_of, unreached, wait_for_clients_at};
+}
+
 /// The dense variants of the seeds of state machines.
 pub mod dense {
     pub use crate::case::model::Attack;

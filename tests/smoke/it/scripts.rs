@@ -226,7 +226,7 @@ fn mistake_in_a_test_is_one_line_and_no_failure() {
         ("tickle n1", "expected a fault such as"),
         ("crash n4", "this seed has no n4, only n1, n2, n3"),
         ("cut off the leader", "the ids of a target"),
-        ("upgrade n1", "a fault of state machines"),
+        ("upgrade n1", "a fault of a process"),
         ("reset the session n1->n2", "streams"),
         ("set the wall clock of n1 by 1s for 500µs", "no duration"),
         ("at 1ms crash n1", "that time has passed"),

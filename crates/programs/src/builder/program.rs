@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::io::{self, Write};
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
+use std::panic::Location;
 use std::path::PathBuf;
 use std::process::Termination;
 use std::sync::Arc;
@@ -19,9 +20,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::knobs::DATE_S;
 use sim::labels::is_reserved;
+use sim::scripting::wait_for_clients_at;
 use sim::{
     AwaitedClients, BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness,
-    LivenessProperty, Plans, Property, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
+    LivenessProperty, Plans, Property, Script, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
 use super::eventually::Eventually;
@@ -51,6 +53,9 @@ use crate::vocabulary::Vocabulary;
 
 const OUTDATED_CAPTURES: &str = "this test builds the program again, but its nodes keep the values that the closures captured the \
                                  first time: pass these by a `Setup` or a knob, or build the program once";
+
+/// The virtual time for a client's script. It lets a `connect` give up, which takes Linux 127 s.
+const CLIENT_SCRIPT_MAX: Duration = Duration::from_secs(300);
 
 /// What a process runs.
 pub(crate) enum EntryPoint {
@@ -255,6 +260,31 @@ where
             idle()
         }));
         self.scenario(|builder| builder.clients::<Hosted>(count))
+    }
+
+    /// Lets a function drive the run of each seed from outside: inject a fault, let time pass, wait for a node, and repair. Its panic
+    /// violates the property `script`. With a [warm-up](Self::ready), it begins when the nodes are ready.
+    ///
+    /// Seeds then draw no faults, unless [`Builder::faults`] asks for some. The clients can [inject](ProgramContext::inject) faults too,
+    /// until the function returns.
+    #[must_use]
+    pub fn script(self, steps: impl Fn(&mut Script<'_, Hosted>) + Send + Sync + 'static) -> Self {
+        self.scenario(|builder| builder.script(steps))
+    }
+
+    /// Lets one client drive the run of each seed: it [injects](ProgramContext::inject) faults between its own requests. The run fails
+    /// unless the client returns without an error within five minutes of virtual time.
+    ///
+    /// This is short for one of the [`clients`](Self::clients), and a [`script`](Self::script) that only
+    /// [waits for it](Script::wait_for_clients).
+    #[must_use]
+    #[track_caller]
+    pub fn client_script<F>(self, main: impl Fn(ProgramContext) -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output: Termination>,
+    {
+        let caller = Location::caller();
+        self.clients(1..=1, main).script(move |sim| wait_for_clients_at(sim, CLIENT_SCRIPT_MAX, caller))
     }
 
     /// Sets the number of [calls](ProgramContext::calls) for each client, 1 to 100 by default.
@@ -474,6 +504,8 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             builder.checks((answers, AssertionChecker, (MalformedRecordCheck::default(), first_starts))).build();
         let awaited = Arc::new(AwaitedClients { is_excused: is_stranded });
         let scenario = if has_linked_clients { scenario.with_constant(awaited) } else { scenario };
+        let scenario =
+            if scenario.spec().is_scripted { scenario.with_constant(Arc::new(layout.wording())) } else { scenario };
         let scenario = match starts.accept(scenario) {
             Ok(scenario) => settled_by(scenario, malformed::settle),
             // Not in a closure: the panic would report its location in place of the caller's.

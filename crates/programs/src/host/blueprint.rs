@@ -17,7 +17,7 @@ use super::contacts::ClientContactCounter;
 use super::errors::ErrorWatch;
 use super::points::InjectionPoints;
 use super::supervisor::Supervisor;
-use super::{disk, redis};
+use super::{disk, redis, script};
 use crate::context::{self, ClientCall, Host, ProgramContext, version_position};
 use crate::launch::container::ContainerSettings;
 use crate::launch::fingerprints::CopiedFiles;
@@ -274,7 +274,7 @@ impl ProcessBlueprint {
             is_client: io.id().is_client(),
             calls: Vec::new(),
             first_final_call,
-            heal_after: if io.is_warming_up() { context::UNKNOWN } else { io.until_heal() },
+            heal_after: if io.is_warming_up() || script::is_scripted(io) { context::UNKNOWN } else { io.until_heal() },
         }
     }
 }

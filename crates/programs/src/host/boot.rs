@@ -15,6 +15,7 @@ use super::experiment::Participant;
 use super::hidden_files::HiddenFileWatch;
 use super::listener::{OutputEvent, OutputListener};
 use super::proxy::FaultProxy;
+use super::script::{self, VisibleState};
 use super::search_path::MissingProgramWatch;
 use super::shared::VolumeHandle;
 use super::supervisor::LineBufferedSupervisor;
@@ -74,6 +75,7 @@ impl Hosted {
             share,
             presence,
             printed: ProcessOutput::default(),
+            visible: VisibleState::new(io),
             scanner: is_executable.then(ReportScanner::default),
             errors,
             search_path: gets_hints.then(MissingProgramWatch::default),
@@ -110,7 +112,8 @@ impl Hosted {
             until_heal_ns: until_heal_ns(io),
             is_healed: is_healed(io),
             remains,
-            has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
+            has_input: script::takes_steps(io)
+                || hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
             pauses_after_print: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.needs_lines_at_once()),
             traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
             quotas: container.quotas(),

@@ -7,6 +7,7 @@
 //! | `outputs` | what the engine does for each output of a step |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
+//! | `script` | what a script can see of a node, and the requests of a client |
 //! | `restart`, `experiment` | the restart of a control run, and the steps of an experiment after a fault |
 //! | `alarm` | a time of the run at which a process wants a call |
 //! | `visit` | the command of `squall exec` |
@@ -69,6 +70,7 @@ mod proxy;
 pub mod real_files;
 mod redis;
 pub mod restart;
+mod script;
 mod search_path;
 pub mod shared;
 pub(crate) mod stranded;
@@ -84,6 +86,7 @@ use std::sync::Arc;
 use os::Ended;
 use os::inputs::Access;
 use os::message::{Exit, Input, Output, Panic, Pause};
+use sim::scripting::take_script_answer;
 use sim::sweep::{Interference, add_work, take_interference};
 use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time, TransactionFault};
 
@@ -101,6 +104,7 @@ use self::hidden_files::HiddenFileWatch;
 use self::listener::{OutputEvent, OutputListener};
 use self::points::InjectionPoints;
 use self::proxy::{FaultProxy, SegmentFate};
+use self::script::VisibleState;
 use self::search_path::MissingProgramWatch;
 use self::shared::VolumeHandle;
 use self::supervisor::{LineBufferedSupervisor, SupervisorAction};
@@ -122,6 +126,8 @@ const BOOT_WORK: u64 = 5_000;
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 ///
 /// If only the program ends, that process goes on as its machine: it closes the sockets, and refuses new connections.
+///
+/// A [script](sim::Script) sees the [output](Self::output) and the [facts](Self::fact) of a node.
 pub struct Hosted {
     own: NodeId,
     addresses: AddressOverrides,
@@ -134,6 +140,8 @@ pub struct Hosted {
     /// Only a service of a Compose file has one, until its program ends.
     presence: Option<RunningContainerGuard>,
     printed: ProcessOutput,
+    /// Only a node that a script or a closure can look at has one.
+    visible: Option<VisibleState>,
     /// Only an executable has one.
     scanner: Option<ReportScanner>,
     /// Only a server has one.
@@ -279,6 +287,7 @@ impl Process for Hosted {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
                 }
             },
+            Signal::Task if let Some(answer) = take_script_answer(io) => Input::Text(format!("{answer}\n")),
             Signal::Task => {
                 if let (Some(task), Some(supervision)) = (io.take_task(), &mut self.supervision) {
                     supervision.supervisor.on_task(task, io);

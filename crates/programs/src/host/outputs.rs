@@ -9,7 +9,7 @@ use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;
 use super::event::ServerEvent;
 use super::listener::OutputEvent;
-use super::{Hosted, connections, contacts, delays, first_start, hidden_files, obstacles, visit};
+use super::{Hosted, connections, contacts, delays, first_start, hidden_files, obstacles, script, visit};
 use crate::checks::activity;
 use crate::checks::assertions::pass_goal;
 use crate::diagnostics::ending::{give_up, shortened};
@@ -67,6 +67,7 @@ impl Hosted {
             }
             Output::Print(stream, text) => {
                 self.printed.print(&text, io);
+                self.visible.iter_mut().for_each(|visible| visible.on_print(stream, &text));
                 self.explain_missing(&text, io);
                 let circumstances = self.circumstances();
                 self.errors.iter_mut().for_each(|errors| errors.hear(stream, &text, circumstances, io));
@@ -254,10 +255,14 @@ impl Hosted {
     }
 
     /// Takes a message of the program.
-    fn listen(&self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
+    fn listen(&mut self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
         let id = |ordinal| OperationId { client: self.own, ordinal };
         match postcard::from_bytes(message).expect("the program uses this crate") {
-            ProgramMessage::Fact { label, subject, value } => io.fact(ProgramFact::new(&label, subject, value)),
+            ProgramMessage::Fact { label, subject, value } => {
+                let fact = ProgramFact::new(&label, subject, value);
+                self.visible.iter_mut().for_each(|visible| visible.on_fact(&fact));
+                io.fact(fact);
+            }
             ProgramMessage::Reached(label) => {
                 io.reached(interned(&label));
                 pass_goal(&label, io);
@@ -274,6 +279,7 @@ impl Hosted {
             }
             ProgramMessage::Finished => io.set_finished(true),
             ProgramMessage::Restart(reason) => io.stop_to_restart(reason),
+            ProgramMessage::Script(request) => script::on_request(request, io),
         }
     }
 }

@@ -9,7 +9,7 @@ use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
 use os::zone::Zone;
-use sim::NodeId;
+use sim::{NodeId, Time, Wording};
 
 use crate::vocabulary::addresses::AddressOverrides;
 
@@ -122,6 +122,12 @@ impl ClusterLayout {
         let Some((group, number)) = self.member(id) else { return id.to_string() };
         let (name, count) = &self.groups[group];
         if self.hosts.is_some() && (number, *count.end()) == (1, 1) { name.clone() } else { format!("{name}{number}") }
+    }
+
+    /// Returns the names by which a script can aim at the nodes.
+    pub(crate) fn wording(&self) -> Wording {
+        let ids = (1..=*self.nodes().end()).map(NodeId::node);
+        Wording::new(&ids.map(|id| (id, self.host_name(id))).collect(), Time::ZERO)
     }
 
     /// Returns why the nodes of a case do not fit, as a sentence without its subject. The shrinker knows only the fewest nodes of the

@@ -122,7 +122,8 @@ impl ProtocolTest {
             spec.operations = SCRIPT_OPERATIONS..=SCRIPT_OPERATIONS;
         }
         if self.script.is_some() && !self.has(Method::Faults) {
-            spec.faults = Faults::none();
+            // `Faults::none()` would also drop the warm-up of a hosted program.
+            spec.faults = FaultKind::ALL.into_iter().fold(spec.faults.clone(), Faults::without);
         }
         if spec.arrange.is_some() && !self.has(Method::Arrange) {
             spec.faults = with_random_arrangement(spec.faults.clone());
@@ -201,7 +202,8 @@ impl ProtocolTest {
             }));
         }
         context.insert(Arc::new(self.configs));
-        self.describer.into_iter().for_each(|describer| context.insert(Arc::new(describer)));
+        // The state of a hosted program is in another process.
+        self.describer.filter(|_| !is_hosted(spec)).into_iter().for_each(|it| context.insert(Arc::new(it)));
         let mut names: Vec<_> = self.clients.install(spec, context).iter().map(|it| it.property).collect();
         if let Some(script) = self.script {
             context.insert(Arc::new(script));

@@ -145,11 +145,6 @@ impl Item {
         self.kind().is_some_and(|kind| kind.is_outage() && (kind.harm() == Harm::None || !spares_nodes))
     }
 
-    /// Whether it is a valid fault that needs no role and no hosted program.
-    pub(crate) fn is_plain_fault(&self) -> bool {
-        matches!(self.action, Action::Inject(_)) && self.role().is_none() && self.refusal().is_none()
-    }
-
     /// Whether it is due at time 0, and sets a condition in which the first boots run. Other faults need a process, a session or data.
     pub(crate) fn precedes_boot(&self) -> bool {
         let is_condition = self.lasts() && !self.strikes_process() || self.kind() == Some(FaultKind::WallJump);
@@ -235,6 +230,7 @@ impl Item {
         match (fault.target_shape(), &self.target) {
             (Some(TargetShape::Groups), Target::Between { one, other }) => !one.iter().any(|id| other.contains(id)),
             (Some(TargetShape::Session | TargetShape::Links), Target::Link { from, to }) => from != to,
+            (_, Target::Link { from, to }) => fault == Fault::OneWayPartition && from != to,
             (Some(TargetShape::Session), Target::Subject | Target::Role(_)) => self.point().is_some(),
             (Some(TargetShape::Groups | TargetShape::Session), _) => false,
             (Some(_), Target::Node(_) | Target::Nodes(_) | Target::AllBut(_)) => true,

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::script::ScriptRequest;
 use crate::case::model::Moment;
 use crate::case::point::Passage;
 use crate::engine::disk::{Edit, File, Stamp};
@@ -73,6 +74,7 @@ pub(crate) enum Rare {
     Wake(NodeId, u64),
     /// The run ends after this event, without a heal.
     EndRun,
+    Script(ScriptRequest),
 }
 
 /// An action that only a [`FileSystem`](crate::file_system::FileSystem) has.

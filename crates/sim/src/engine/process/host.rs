@@ -65,6 +65,8 @@ pub(crate) struct HostState {
     pub(crate) role: Option<(&'static str, Time)>,
     pub(crate) task: Option<Task>,
     pub(crate) interference: Option<Interference>,
+    /// The answer to this incarnation's request to a script, until the process takes it.
+    pub(crate) script_answer: Option<bool>,
     /// An incarnation, and its [work](crate::sweep::add_work) since its boot or the end of a shared warm-up.
     pub(crate) work: (u32, u64),
 

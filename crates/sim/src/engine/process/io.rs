@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::effects::{Effect, Effects, Rare};
 use super::host::{Cluster, HostState};
+use super::script::ScriptRequest;
 use crate::case::model::Case;
 use crate::engine::clock::Clock;
 use crate::engine::disk::Condition;
@@ -400,4 +401,14 @@ pub fn renew_disk<P: Protocol>(io: &mut Io<'_, P>) {
 /// Sets the time from the [stop](Io::stop_to_restart) of this call to the restart.
 pub fn delay_restart<P: Protocol>(io: &mut Io<'_, P>, delay: Duration) {
     io.host.restart_delay_ns = Some(Time::from_duration(delay).as_nanos());
+}
+
+/// Makes a request of a scripted run. Its answer comes with a [`Signal::Task`](crate::Signal::Task), and the next request must wait for that.
+pub fn ask_script<P: Protocol>(io: &mut Io<'_, P>, request: ScriptRequest) {
+    io.effects.list.push(Effect::Rare(Box::new(Rare::Script(request))));
+}
+
+/// Returns the answer to the last [request](ask_script), once.
+pub fn take_script_answer<P: Protocol>(io: &mut Io<'_, P>) -> Option<bool> {
+    io.host.script_answer.take()
 }

@@ -14,6 +14,7 @@ mod journal_io;
 pub(crate) mod kinds;
 mod operator;
 pub(crate) mod points;
+pub(crate) mod script;
 pub(crate) mod sharing;
 
 use std::marker::PhantomData;
@@ -24,7 +25,8 @@ pub(crate) use self::flag::Flag;
 pub use self::host::Interference;
 pub(crate) use self::host::{ActorState, ChosenCall, Cluster, HostState, Load};
 pub use self::io::{
-    Io, assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, renew_disk, set_grace, set_unserved,
+    Io, ask_script, assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, renew_disk, set_grace,
+    set_unserved, take_script_answer,
 };
 use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
 
@@ -152,7 +154,8 @@ pub enum Signal {
     KillChild,
     /// The moment of a [`Halt`](crate::Halt) has come.
     Visit,
-    /// The operator has a [task](Io::take_task) for the process, or the plan has a fault that only the process can carry out.
+    /// The operator has a [task](Io::take_task) for the process, the plan has a fault that only the process can carry out, or a request to a
+    /// script has its answer.
     Task,
 }
 

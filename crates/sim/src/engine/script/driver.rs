@@ -7,10 +7,11 @@ use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe, Location};
 
 use crate::case::labels::SCRIPT;
-use crate::engine::panics::{self, NOT_SIMULATED, Panicked};
+use crate::engine::panics::{self, Panicked};
+use crate::engine::process::script::ScriptStep;
 use crate::engine::system::Types;
 use crate::engine::world::{Envelope, Pending, Shell, State, World};
-use crate::judge::claim::{Claim, Mistake};
+use crate::judge::claim::Claim;
 use crate::judge::finding::Class;
 use crate::judge::property::BrokenProperty;
 use crate::vocabulary::{NodeId, Time};
@@ -53,19 +54,27 @@ enum Exit {
         place: String,
         message: String,
     },
-    Mistake(String),
+    Mistake {
+        place: String,
+        reason: String,
+    },
     /// The engine or a checker has panicked. That says nothing about the tested system.
     Bug(Box<dyn Any + Send>),
 }
 
 /// Ends the script with a violation.
 pub(super) fn fail(class: Class, at: &Location<'_>, message: String) -> ! {
-    exit(Exit::Failed { class, place: format!("{}:{}", at.file(), at.line()), message })
+    exit(Exit::Failed { class, place: place_of(at), message })
 }
 
 /// Ends the script because of a mistake in it.
 pub(super) fn refuse(at: &Location<'_>, reason: &str) -> ! {
-    exit(Exit::Mistake(format!("{}:{}: {}", at.file(), at.line(), reason.replace(char::is_control, " "))))
+    exit(Exit::Mistake { place: place_of(at), reason: reason.to_owned() })
+}
+
+/// Returns the file and the line of a call, as reports name them.
+pub fn place_of(call: &Location<'_>) -> String {
+    format!("{}:{}", call.file(), call.line())
 }
 
 fn exit(reason: Exit) -> ! {
@@ -88,23 +97,25 @@ impl Driver<'_> {
         let named = named.take();
         let last_steps = <dyn Shell>::running(world).into_iter().map(|node| node.last_step);
         let evidence = last_steps.filter(|step| named.is_empty() || named.contains(&step.node)).collect();
-        let observer = &mut world.state_mut().observer;
-        let violation = match exit {
+        let world: &mut dyn Shell = world;
+        match exit {
             Exit::Violated => return,
             Exit::Bug(payload) => panic::resume_unwind(payload),
-            Exit::Mistake(line) => observer.finding(Class::Panic, NOT_SIMULATED, Claim::Mistake(Mistake::InTest(line))),
-            Exit::Failed { .. } if observer.ignores(SCRIPT) => {
-                <dyn Shell>::heal_now(world);
-                return after_step(world.state_mut());
-            }
+            Exit::Mistake { place, reason } => world.fail_by_mistake(&place, &reason),
+            Exit::Failed { .. } if world.observer.ignores(SCRIPT) => world.heal_now(),
             Exit::Failed { class, place, message } => {
                 // Missing progress has no event that proves it.
                 let witnesses = if class == Class::Liveness { Vec::new() } else { evidence };
                 let claim = Claim::ScriptFailed { place, message };
-                observer.finding_of(class, BrokenProperty { property: SCRIPT, claim, witnesses })
+                let violation = world.observer.finding_of(class, BrokenProperty { property: SCRIPT, claim, witnesses });
+                if class == Class::Liveness {
+                    world.fail_with_threads(violation)
+                } else {
+                    world.observer.fail(violation)
+                }
             }
-        };
-        observer.fail(violation);
+        }
+        after_step(world.state_mut());
     }
 
     pub(super) fn world(&self) -> &(dyn Shell + 'static) {
@@ -122,9 +133,10 @@ impl Driver<'_> {
         }
     }
 
-    /// Fires all events of time 0.
+    /// Fires all events of time 0, and those of the warm-up.
     pub(super) fn booted(mut self) -> Self {
         while self.step(Time::ZERO) {}
+        self.step_while(State::is_warming_up);
         self
     }
 
@@ -135,6 +147,14 @@ impl Driver<'_> {
 
     pub(super) fn send(&mut self, from: NodeId, to: NodeId, message: Box<dyn Any>) -> Result<(), String> {
         self.enter(|world| world.send(from, to, message))
+    }
+
+    /// Takes a step. A mistake in it ends the script.
+    #[track_caller]
+    pub(super) fn take(&mut self, step: &ScriptStep) {
+        if let Err(reason) = self.act(|world| world.take_script_step(step)) {
+            refuse(Location::caller(), &reason);
+        }
     }
 
     pub(super) fn act<T>(&mut self, action: impl FnOnce(&mut (dyn Shell + 'static)) -> T) -> T {

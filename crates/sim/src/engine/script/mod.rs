@@ -10,8 +10,10 @@ use std::panic::Location;
 use std::time::Duration;
 
 pub use self::calls::ScriptedCall;
+pub use self::driver::place_of;
 use self::driver::{Driver, Scripted};
 pub use self::messages::InFlight;
+use super::process::script::ScriptStep;
 use super::process::{MessageOf, Process};
 use super::world::State;
 use crate::judge::finding::Class;
@@ -85,6 +87,23 @@ impl<'a, N: Process> Script<'a, N> {
         self.wait(bound, UNMET, |script| script.running().find(|(_, node)| holds(node)).map(|(id, _)| id))
     }
 
+    /// Runs until a node or a client has called `reached` with this label. The run fails if `bound` passes first.
+    ///
+    /// Each such call counts since the last `inject`, `end_fault`, `restart` or `repair` began.
+    #[track_caller]
+    pub fn wait_for_label(&mut self, bound: Duration, label: &str) {
+        self.wait(bound, &unreached(label), |script| script.boot().world().has_reached(label).then_some(()));
+    }
+
+    /// Runs until each client has finished: a program has returned, and a caller has no call left. The run fails if `bound` passes first.
+    ///
+    /// # Panics
+    /// If the seed has no client. That is a mistake in the test.
+    #[track_caller]
+    pub fn wait_for_clients(&mut self, bound: Duration) {
+        wait_for_clients_at(self, bound, Location::caller());
+    }
+
     /// Sends a message over the network, as if `from` had sent it, even if `from` is down. No partition cuts a node off from itself.
     /// The message of an actor needs the wrapper [`Plain`](crate::Plain).
     #[track_caller]
@@ -103,10 +122,8 @@ impl<'a, N: Process> Script<'a, N> {
     /// If the words are wrong, if the seed lacks their target, or after the heal. That is a mistake in the test, and stores no case.
     #[track_caller]
     pub fn inject(&mut self, fault: impl AsRef<str>) {
-        let (words, driver) = (fault.as_ref(), self.before_boot.get_mut().as_mut().or(self.after_boot.get_mut()));
-        if let Err(reason) = driver.expect(ONE_DRIVER).act(|world| world.inject(words)) {
-            driver::refuse(Location::caller(), &format!("cannot inject `{words}`: {reason}"));
-        }
+        let driver = self.before_boot.get_mut().as_mut().or(self.after_boot.get_mut());
+        driver.expect(ONE_DRIVER).take(&ScriptStep::Inject(fault.as_ref().to_owned()));
     }
 
     /// Ends one fault, named by the words that have [injected](Self::inject) it.
@@ -115,10 +132,7 @@ impl<'a, N: Process> Script<'a, N> {
     /// If no such fault is in force. That is a mistake in the test.
     #[track_caller]
     pub fn end_fault(&mut self, fault: impl AsRef<str>) {
-        let words = fault.as_ref();
-        if let Err(reason) = self.booted().act(|world| world.end_one(words)) {
-            driver::refuse(Location::caller(), &format!("cannot end `{words}`: {reason}"));
-        }
+        self.booted().take(&ScriptStep::EndFault(fault.as_ref().to_owned()));
     }
 
     /// Boots one node now. A node that is not down crashes first, which ends its pause. All other faults stay in force.
@@ -127,14 +141,12 @@ impl<'a, N: Process> Script<'a, N> {
     /// If the seed has no such node, or if its crash would follow the heal. That is a mistake in the test.
     #[track_caller]
     pub fn restart(&mut self, node: NodeId) {
-        if let Err(reason) = self.booted().act(|world| world.restart_one(node)) {
-            driver::refuse(Location::caller(), &format!("cannot restart {node}: {reason}"));
-        }
+        self.booted().take(&ScriptStep::Restart(node));
     }
 
     /// Ends all faults in force: links work again, and nodes restart or resume. Further faults may follow.
     pub fn repair(&mut self) {
-        self.booted().act(|world| world.repair());
+        self.booted().take(&ScriptStep::Repair);
     }
 
     /// Ends the faults for good, on all nodes. Callers then make only their final calls.
@@ -178,6 +190,24 @@ impl<'a, N: Process> Script<'a, N> {
     }
 }
 
+/// Like [`Script::wait_for_clients`], for a script that a builder writes for the user's call at this place.
+pub fn wait_for_clients_at<N: Process>(script: &mut Script<'_, N>, bound: Duration, at: &Location<'_>) {
+    let (end, driver) = (script.now() + bound, script.booted());
+    if !driver.world().has_clients() {
+        driver::refuse(at, "this seed has no client to wait for");
+    }
+    while let Some(client) = driver.world().working_client() {
+        if !driver.step(end) {
+            driver::fail(Class::Liveness, at, format!("{client} did not end within {bound:?}"));
+        }
+    }
+}
+
+/// Says what a wait for this label has missed.
+pub fn unreached(label: &str) -> String {
+    format!("no process reached `{label}`")
+}
+
 const UNMET: &str = "the condition did not hold";
 const ONE_DRIVER: &str = "one of the two cells has the driver";
 
@@ -188,8 +218,13 @@ impl ScriptFn {
     /// Hides the type of the nodes.
     pub fn new<N: Process>(steps: impl Fn(&mut Script<'_, N>) + Send + Sync + 'static) -> ScriptFn {
         ScriptFn(Box::new(move |driver| {
+            let has_warm_up = driver.world().is_warming_up();
             let (ids, before_boot) = (driver.world().node_ids().to_vec(), Cell::new(Some(driver)));
             let mut script = Script { before_boot, after_boot: OnceCell::new(), ids, nodes: PhantomData };
+            // No fault may strike the warm-up, because many seeds share it.
+            if has_warm_up {
+                script.boot();
+            }
             steps(&mut script);
             script.heal();
         }))

@@ -35,6 +35,7 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             | Rare::Invoke(..)
             | Rare::Respond(..)
             | Rare::EndRun
+            | Rare::Script(_)
             | Rare::Wake(..) => None,
         },
         _ => None,

@@ -38,7 +38,8 @@ impl State {
             && self.observer.violation.is_none()
             && !self.observer.ignores(RECOVERY)
             && !self.has_waited_enough()
-            && self.is_whole()
+            // The heal of a script repairs all nodes, although a wiped one never counts as healthy again.
+            && (self.is_scripted || self.is_whole())
     }
 
     /// Whether no fault is left, also outside of the healed core. A client need not know how to avoid a node that stays down.
@@ -54,7 +55,8 @@ impl dyn Shell {
     pub(crate) fn fail_if_hung(&mut self, finish_by: Time, patience: Duration) {
         let context = &self.cluster.context;
         let is_excused = |id| context.get_ref::<AwaitedClients>().is_some_and(|it| (it.is_excused)(id, context));
-        let Some(client) = self.hung_clients(finish_by).find(|id| !is_excused(*id)) else { return };
+        // The author of a script has chosen its faults, and expects the client's last assertions to run in spite of them.
+        let Some(client) = self.hung_clients(finish_by).find(|id| self.is_scripted || !is_excused(*id)) else { return };
         let bound = finish_by - self.cluster.heal_at + patience;
         self.fail_by_progress(BrokenProperty::without_witness(RECOVERY, Claim::Hung { client, bound }));
     }

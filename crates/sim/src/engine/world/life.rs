@@ -29,6 +29,7 @@ impl dyn Shell {
         host.state.incarnation += 1;
         host.state.draws.clear();
         host.state.stopping = None;
+        host.state.script_answer = None;
         host.state.has_error = false;
         host.state.is_stop_planned = false;
         host.state.restart_delay_ns = None;
@@ -102,6 +103,7 @@ impl dyn Shell {
             Rare::EndRun => (self.phase, self.finish_within) = (Phase::Over, None),
             // A boot or a death must not begin between two effects.
             Rare::Quiet(millis) => self.schedule_after(0, Due::Quiet(millis)),
+            Rare::Script(request) => self.accept_request(slot, request),
             Rare::Changed(id) => {
                 self.slot(id).into_iter().for_each(|slot| self.schedule_after(0, Due::Changed(slot as u16)))
             }
@@ -210,6 +212,7 @@ impl dyn Shell {
         host.state.role = None;
         host.failed_requests = 0;
         host.has_lost_child = false;
+        host.script_request = None;
         host.ready_queued = false;
         host.stalled.clear();
         let (withheld, inbox) = (mem::take(&mut host.withheld), mem::take(&mut host.inbox));

@@ -33,6 +33,7 @@
 //! | | | `calls` | the calls of callers, and their checks |
 //! | | | `hangs` | the clients that never end |
 //! | | | `scripted` | the actions of a script |
+//! | | | `requests` | the clients that ask for those actions |
 //! | | | `in_flight` | the messages that a script holds, drops or delivers |
 //! | | | `warnings` | the parts of a test that a run has ignored |
 //! | | | `verdict` | failures found by the engine itself |
@@ -56,6 +57,7 @@ mod message;
 mod operator;
 mod points;
 mod quiet;
+mod requests;
 mod scripted;
 mod shell;
 mod signal;
@@ -85,6 +87,7 @@ use crate::engine::flight::Flights;
 use crate::engine::network::Network;
 use crate::engine::observer::{Observer, Step};
 use crate::engine::panics::Panicked;
+use crate::engine::process::script::ScriptRequest;
 use crate::engine::process::{Cluster, Effects, HostState, Signal};
 use crate::engine::queue::Queue;
 use crate::engine::system::{System, Types};
@@ -153,6 +156,8 @@ pub(crate) struct State {
     unknown_receiver: Option<NodeId>,
     /// The time of the last message of a script.
     script_sent_at: Option<Time>,
+    /// The counts of the labels when the last step of a script began.
+    reached_before_step: Vec<(&'static str, u64)>,
     /// The messages that a script holds.
     held: Vec<(Envelope, Transit)>,
     /// The items that wait for a fact, by its label. It is empty after the heal.
@@ -252,6 +257,10 @@ enum Due {
     /// A period without faults begins, with its milliseconds.
     Quiet(u32),
     QuietEnds,
+    /// A client has made a request to a script.
+    Request(u16),
+    /// The client gets its answer.
+    Answer(u16),
     /// The faults end, and the heal waits for graceful stops.
     FaultsEnd,
     Heal,
@@ -316,6 +325,8 @@ struct Host {
     status: Option<Status>,
     /// The graceful stop in progress.
     termination: Option<Termination>,
+    /// What the process has asked of a script, until the event that serves it.
+    script_request: Option<ScriptRequest>,
     /// Whether it has lost a child, and waits for its restart.
     has_lost_child: bool,
     /// Whether the current pause ends with SIGCONT.
@@ -507,6 +518,8 @@ impl dyn Shell {
             Due::Changed(slot) => self.end_change(slot as Slot),
             Due::Quiet(millis) => self.begin_quiet(millis),
             Due::QuietEnds => self.end_quiet(),
+            Due::Request(slot) => self.serve_request(slot as Slot),
+            Due::Answer(slot) => self.deliver_answer(slot as Slot),
             Due::FaultsEnd => self.end_faults(),
             Due::Heal => self.heal(),
             Due::Demand => self.demand(),

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use super::strike::ItemState;
 use super::{Due, MessageOf, Pending, Phase, Shell, Slot, State, World};
 use crate::case::ids;
-use crate::case::model::Item;
+use crate::case::model::{Action, Aim, Item, Wording};
 use crate::case::parts::{Fault, FaultKind, ItemOutcome};
 use crate::case::swarm::arranged::{EFFECT_NS, effect_ends};
 use crate::engine::disk::Condition;
+use crate::engine::process::script::ScriptStep;
 use crate::engine::system::Types;
 use crate::event::{Event, ScriptEvent};
 use crate::judge::survival::Service;
@@ -17,6 +18,26 @@ use crate::vocabulary::{NodeId, Time};
 impl State {
     pub(crate) fn node_ids(&self) -> &[NodeId] {
         &self.cluster.nodes
+    }
+
+    pub(crate) fn is_warming_up(&self) -> bool {
+        self.cluster.origin.is_none()
+    }
+
+    pub(crate) fn has_clients(&self) -> bool {
+        !self.cluster.clients.is_empty()
+    }
+
+    /// Returns the first client that has not finished its work.
+    pub(crate) fn working_client(&self) -> Option<NodeId> {
+        let mut clients = self.hosts[self.cluster.nodes.len()..].iter().map(|host| &host.state);
+        clients.find(|client| !client.load.is_finished()).map(|client| client.id)
+    }
+
+    /// Whether a process has reached this label since the last step began. A node that restarts can reach it within that step.
+    pub(crate) fn has_reached(&self, label: &str) -> bool {
+        let count = |counts: &[(&str, u64)]| counts.iter().find(|(own, _)| *own == label).map(|(_, count)| *count);
+        count(self.observer.tally.reached.entries()) > count(&self.reached_before_step)
     }
 
     /// Returns a line if the run lacks one of these processes.
@@ -67,15 +88,36 @@ impl State {
         self.observer.step.number += 1;
         self.observer.step.scheduled = 0;
     }
+
+    /// A scenario whose hosts have names has their [`Wording`] in its context.
+    fn parse_fault(&self, words: &str) -> Option<Item> {
+        Item::parse_from(words, self.now(), self.cluster.context.get_ref().unwrap_or(&Wording::default()))
+    }
 }
 
 impl dyn Shell {
-    /// Injects a fault, or schedules it.
+    /// Takes a step, for a script or for a client.
     ///
     /// # Errors
-    /// Returns one line if the words name no fault that this run can suffer.
-    pub(crate) fn inject(&mut self, words: &str) -> Result<(), String> {
-        let mut item = Item::parse_from(words, self.now())
+    /// Returns one line if the step is a mistake in the test.
+    pub(crate) fn take_script_step(&mut self, step: &ScriptStep) -> Result<(), String> {
+        self.reached_before_step = self.observer.tally.reached.entries().to_vec();
+        let result = match step {
+            ScriptStep::Inject(words) => self.inject(words),
+            ScriptStep::EndFault(words) => self.end_one(words),
+            ScriptStep::Restart(node) => self.restart_one(*node),
+            ScriptStep::Repair => {
+                self.repair();
+                Ok(())
+            }
+        };
+        result.map_err(|reason| format!("cannot {step}: {reason}"))
+    }
+
+    /// Injects a fault, or schedules it.
+    fn inject(&mut self, words: &str) -> Result<(), String> {
+        let mut item = self
+            .parse_fault(words)
             .ok_or("expected a fault such as `cut off n1`, `part n1 from n2+n3` or `crash n2 for 50ms`")?;
         self.refuse_impossible(&item)?;
         let (index, time) = (self.items.len(), item.when.time);
@@ -95,10 +137,16 @@ impl dyn Shell {
 
     fn refuse_impossible(&self, item: &Item) -> Result<(), String> {
         self.refuse_unknown(item.processes())?;
-        if !item.is_plain_fault() {
-            return Err("expected a fault of state machines, and the ids of a target that fits it".into());
+        let is_known = match item.action {
+            Action::StopGracefully => self.has_connections(),
+            ref action => matches!(action, Action::Inject(_)),
+        };
+        if !is_known || item.role().is_some() || item.refusal().is_some() {
+            return Err(
+                "expected a fault of a process, link, clock or disk, and the ids of a target that fits it".into()
+            );
         }
-        if item.fault() == Some(Fault::SessionReset) && !self.network.has_sessions() {
+        if item.fault() == Some(Fault::SessionReset) && !self.network.has_sessions() && !self.has_connections() {
             return Err("only a protocol with streams has sessions".into());
         }
         if item.lasts_ns.is_some() && !item.lasts() {
@@ -117,7 +165,8 @@ impl dyn Shell {
     fn refuse_futile(&self, index: usize, is_due: bool) -> Result<(), String> {
         let (items, targets) = (&self.case.plan.items, self.targets(index, None));
         let kind = items[index].kind().expect("a script injects only faults");
-        let isolates = matches!(kind, FaultKind::Partition | FaultKind::OneWayPartition);
+        let isolates = matches!(kind, FaultKind::Partition | FaultKind::OneWayPartition)
+            && !matches!(items[index].aim(), Aim::Link(..));
         if isolates && (0..self.hosts.len()).all(|slot| targets.contains(&slot)) {
             return Err("the targets stay connected to each other, and no process is on the other side".into());
         }
@@ -132,8 +181,8 @@ impl dyn Shell {
     }
 
     /// Ends the earliest fault in force with the action and the target of these words.
-    pub(crate) fn end_one(&mut self, words: &str) -> Result<(), String> {
-        let (sought, items) = (Item::parse_from(words, self.now()), &self.case.plan.items);
+    fn end_one(&mut self, words: &str) -> Result<(), String> {
+        let (sought, items) = (self.parse_fault(words), &self.case.plan.items);
         let is_it =
             |item: &Item| sought.as_ref().is_some_and(|it| (&it.action, &it.target) == (&item.action, &item.target));
         let in_force =
@@ -149,7 +198,7 @@ impl dyn Shell {
     }
 
     /// Boots one node, after a crash if it is not down. The other targets of its fault stay down.
-    pub(crate) fn restart_one(&mut self, id: NodeId) -> Result<(), String> {
+    fn restart_one(&mut self, id: NodeId) -> Result<(), String> {
         self.refuse_unknown([id])?;
         let slot = self.slot(id).filter(|_| !id.is_client()).ok_or("expected a node, received a client")?;
         if self.hosts[slot].service != Service::Down {
@@ -170,7 +219,7 @@ impl dyn Shell {
     }
 
     /// Ends each fault in force. Nodes restart last, so that no other fault strikes their boots.
-    pub(crate) fn repair(&mut self) {
+    fn repair(&mut self) {
         let mut in_force: Vec<usize> = (0..self.items.len()).filter(|index| self.is_in_force(*index)).collect();
         in_force.sort_by_key(|index| self.case.plan.items[*index].strikes_process());
         for index in in_force {

@@ -117,6 +117,7 @@ impl dyn Shell {
             self.emit_signal(slot, SignalEvent::Continue);
             self.call(slot, Input::Signal(Signal::Continue));
         }
+        self.deliver_answer(slot);
         self.deliver_terminate(slot);
     }
 

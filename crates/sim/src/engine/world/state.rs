@@ -98,6 +98,7 @@ impl State {
             planned_count: case.plan.items.len(),
             unknown_receiver: None,
             script_sent_at: None,
+            reached_before_step: Vec::new(),
             held: Vec::new(),
             armed: ByName::default(),
             aims: Aims::default(),
@@ -145,9 +146,9 @@ impl State {
         self.cluster.origin.unwrap_or(self.now())
     }
 
-    /// The longest outage and the number of restarts, in a run of hosted programs.
+    /// The longest outage and the number of restarts, in a run of hosted programs. No plan tells when the faults of a script end.
     pub(crate) fn disruption(&self) -> Option<(Duration, u64)> {
-        self.faults.plans.as_ref()?;
+        self.faults.plans.as_ref().filter(|_| !self.is_scripted)?;
         let mut strikes = self.items.iter().map(|item| match item.outcome {
             ItemOutcome::Fired(time) if !item.spares_process => Some(Time::from_duration(time - self.plan_origin())),
             _ => None,
@@ -466,6 +467,7 @@ impl Host {
                 role: None,
                 task: None,
                 interference: None,
+                script_answer: None,
                 work: (0, 0),
 
                 has_new_disk: false,
@@ -496,6 +498,7 @@ impl Host {
             suffered: FaultKinds::default(),
             status: None,
             termination: None,
+            script_request: None,
             has_lost_child: false,
             gets_continue: false,
             has_effects_left: false,

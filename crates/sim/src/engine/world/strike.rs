@@ -186,6 +186,7 @@ impl State {
     pub(super) fn targets(&self, index: usize, subject: Option<Slot>) -> Vec<Slot> {
         let (item, nodes) = (&self.case.plan.items[index], 0..self.cluster.nodes.len());
         let resets = item.fault() == Some(Fault::SessionReset) && self.has_connections();
+        let fits_link = matches!(item.fault(), Some(Fault::Clog | Fault::OneWayPartition));
         match item.aim() {
             _ if item.steps_all_clocks() => (0..self.hosts.len()).collect(),
             Aim::Processes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
@@ -195,7 +196,7 @@ impl State {
                 subject.into_iter().chain(self.items[index].message.map(|it| it.receiver)).collect()
             }
             Aim::Subject => subject.into_iter().collect(),
-            Aim::Link(from, to) if resets || self.network.has_sessions() || item.fault() == Some(Fault::Clog) => {
+            Aim::Link(from, to) if resets || self.network.has_sessions() || fits_link => {
                 [from, to].into_iter().filter_map(|id| self.slot(id)).collect()
             }
             Aim::Link(..) | Aim::Message { .. } => Vec::new(),

@@ -5,9 +5,9 @@ use std::time::Duration;
 use super::{Phase, Shell, Slot, State};
 use crate::case::labels::RECOVERY;
 use crate::case::spec::FaultClass;
-use crate::engine::panics::Panicked;
+use crate::engine::panics::{NOT_SIMULATED, Panicked};
 use crate::event::{Event, Remark};
-use crate::judge::claim::Claim;
+use crate::judge::claim::{Claim, Mistake};
 use crate::judge::finding::{Class, Finding};
 use crate::judge::property::BrokenProperty;
 use crate::judge::survival::{Recoverable, Service};
@@ -52,6 +52,12 @@ impl State {
     fn fail_by_process(&mut self, slot: Slot, class: Class, signature: &str, claim: Claim) {
         let finding = self.observer.finding(class, signature, claim);
         self.observer.fail(Finding { node: Some(self.id(slot)), ..finding });
+    }
+
+    /// Ends the run without a verdict, because the call of a script at this place has a mistake.
+    pub(crate) fn fail_by_mistake(&mut self, place: &str, reason: &str) {
+        let mistake = Mistake::InTest(format!("{place}: {}", reason.replace(char::is_control, " ")));
+        self.observer.fail(self.observer.finding(Class::Panic, NOT_SIMULATED, Claim::Mistake(mistake)));
     }
 
     /// A process may refuse to serve only after a fault that its scenario classes as detected.
@@ -134,7 +140,7 @@ impl dyn Shell {
     }
 
     /// Fails a run without progress. Its trace tells what each thread waits for.
-    pub(super) fn fail_with_threads(&mut self, violation: Finding) {
+    pub(crate) fn fail_with_threads(&mut self, violation: Finding) {
         self.observer.fail(violation);
         if !self.observer.is_tracing() {
             return;

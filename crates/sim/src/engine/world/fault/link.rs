@@ -90,6 +90,7 @@ impl State {
     fn links_to_cut(&self, item: &Item, struck: &[Slot]) -> Vec<Route> {
         let (one, other): (Vec<Slot>, Vec<Slot>) = match item.aim() {
             Aim::Between(_, other) => struck.iter().partition(|slot| !other.contains(&self.id(**slot))),
+            Aim::Link(from, _) => struck.iter().partition(|slot| self.id(**slot) == from),
             _ => (struck.to_vec(), (0..self.hosts.len()).filter(|slot| !struck.contains(slot)).collect()),
         };
         let pairs = one.iter().flat_map(|from| other.iter().map(move |to| (*from, *to)));

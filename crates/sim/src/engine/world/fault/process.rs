@@ -53,6 +53,8 @@ impl dyn Shell {
             Fault::Stop if is_running && action == Action::StopGracefully => self.terminate(slot, item),
             // A graceful stop would let the process finish what it does at the point.
             Fault::Stop if self.case.plan.items[item].point().is_some() => self.stop(slot),
+            // The next line of a script relies on the end of the program.
+            Fault::Stop if self.is_of_script(item) && self.has_connections() => self.stop(slot),
             Fault::Stop if may_spare && self.chooses(KILL_CHILD_PPM, item, slot) => {
                 self.items[item].spares_process = true;
                 self.schedule_after(0, Due::KillChild(slot as u16, item as u32));

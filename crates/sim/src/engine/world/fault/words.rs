@@ -59,8 +59,8 @@ impl Item {
     }
 
     /// Parses an item that begins `now`, unless it has a time. A script is its own trigger, and ends its own faults.
-    pub(crate) fn parse_from(text: &str, now: Time) -> Option<Item> {
-        let item = Item::parse(text).or_else(|| Item::parse(&format!("at {now:?} {}", text.trim())))?;
+    pub(crate) fn parse_from(text: &str, now: Time, wording: &Wording) -> Option<Item> {
+        let item = wording.parse_item(text).or_else(|| wording.parse_item(&format!("at {now:?} {}", text.trim())))?;
         let is_timed = item.when.trigger.is_none() && !matches!(item.target, Target::Message { .. });
         (is_timed && !item.outlasts_heal).then_some(item)
     }
