@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 use std::time::Duration;
-use std::{fs, future};
+use std::{fs, future, panic};
 
 use serde::{Deserialize, Serialize};
 use sim::{End, RunOptions};
@@ -261,6 +261,22 @@ fn mistake_of_a_client_is_one_line_and_no_failure() {
         let line = error.to_string();
         assert!(error.failure().is_none() && !line.contains('\n'), "{line}");
         assert_has(&line, &["a mistake in the test: ", "it/scripts.rs:", reason]);
+    }
+}
+
+#[test]
+fn builder_refuses_to_replace_a_script() {
+    type Change = fn(Program) -> Program;
+    let mistakes: [(Change, &str); 4] = [
+        (|it| it.client_script(counts_once).clients(1..=1, counts_once), "either `clients` or `client_script`"),
+        (|it| it.clients(1..=1, counts_once).client_script(counts_once), "either `clients` or `client_script`"),
+        (|it| it.client_script(counts_once).script(restarts_after_client), "received two"),
+        (|it| it.script(restarts_after_client).client_script(counts_once), "received two"),
+    ];
+    for (change, reason) in mistakes {
+        let payload = panic::catch_unwind(|| drop(change(counter("twice", Flaw::None)))).unwrap_err();
+        let text = payload.downcast_ref::<String>().map(String::as_str).or(payload.downcast_ref().copied());
+        assert_has(text.unwrap(), &[reason]);
     }
 }
 

@@ -57,6 +57,9 @@ const OUTDATED_CAPTURES: &str = "this test builds the program again, but its nod
 /// The virtual time for a client's script. It lets a `connect` give up, which takes Linux 127 s.
 const CLIENT_SCRIPT_MAX: Duration = Duration::from_secs(300);
 
+const ONE_CLIENT: &str =
+    "expected either `clients` or `client_script`: for several clients, use `clients` and `script`";
+
 /// What a process runs.
 pub(crate) enum EntryPoint {
     /// A function, which returns why it has ended.
@@ -78,6 +81,15 @@ where
     mains: EntryPoints,
     plans: Plans,
     pub(super) start: StartupSettings,
+    driver: Driver,
+}
+
+/// What decides the faults of a run. A second one would silently replace the first, with all its assertions.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Driver {
+    Seed,
+    Script,
+    Client,
 }
 
 /// The code that runs in the processes of a scenario.
@@ -151,7 +163,15 @@ impl Program {
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
         let mains = EntryPoints { nodes, client: EntryPoint::Idle, allowed_panics: Vec::new() };
         let setups = Setups { of_groups, ..Setups::default() };
-        Program { builder, layout, setups, mains, plans: Plans::default(), start: StartupSettings::default() }
+        Program {
+            builder,
+            layout,
+            setups,
+            mains,
+            plans: Plans::default(),
+            start: StartupSettings::default(),
+            driver: Driver::Seed,
+        }
     }
 }
 
@@ -245,7 +265,11 @@ where
     ///
     /// After the heal, a client must return, or keep getting responses to its [calls](ProgramContext::calls). Otherwise it violates
     /// the property `recovery`. So let a loop without such calls run only until [`is_healed`](ProgramContext::is_healed).
+    ///
+    /// # Panics
+    /// Panics after [`client_script`](Self::client_script).
     #[must_use]
+    #[track_caller]
     pub fn clients<F>(
         mut self,
         count: RangeInclusive<u16>,
@@ -254,6 +278,7 @@ where
     where
         F: Future<Output: Termination>,
     {
+        assert!(self.driver != Driver::Client, "{ONE_CLIENT}");
         self.mains.client = EntryPoint::Linked(Box::new(move |place| {
             block_on(async { failure_of(main(place).await).map(os::exit) });
             record::finished();
@@ -267,9 +292,14 @@ where
     ///
     /// Seeds then draw no faults, unless [`Builder::faults`] asks for some. The clients can [inject](ProgramContext::inject) faults too,
     /// until the function returns.
+    ///
+    /// # Panics
+    /// Panics if the test has a script already.
     #[must_use]
+    #[track_caller]
     pub fn script(self, steps: impl Fn(&mut Script<'_, Hosted>) + Send + Sync + 'static) -> Self {
-        self.scenario(|builder| builder.script(steps))
+        assert!(self.driver == Driver::Seed, "expected one call of `script` or `client_script`, received two");
+        Program { driver: Driver::Script, ..self }.scenario(|builder| builder.script(steps))
     }
 
     /// Lets one client drive the run of each seed: it [injects](ProgramContext::inject) faults between its own requests. The run fails
@@ -277,6 +307,9 @@ where
     ///
     /// This is short for one of the [`clients`](Self::clients), and a [`script`](Self::script) that only
     /// [waits for it](Script::wait_for_clients).
+    ///
+    /// # Panics
+    /// Panics if the test has clients or a script already.
     #[must_use]
     #[track_caller]
     pub fn client_script<F>(self, main: impl Fn(ProgramContext) -> F + Send + Sync + 'static) -> Self
@@ -284,7 +317,9 @@ where
         F: Future<Output: Termination>,
     {
         let caller = Location::caller();
-        self.clients(1..=1, main).script(move |sim| wait_for_clients_at(sim, CLIENT_SCRIPT_MAX, caller))
+        assert!(matches!(self.mains.client, EntryPoint::Idle), "{ONE_CLIENT}");
+        let program = self.clients(1..=1, main).script(move |sim| wait_for_clients_at(sim, CLIENT_SCRIPT_MAX, caller));
+        Program { driver: Driver::Client, ..program }
     }
 
     /// Sets the number of [calls](ProgramContext::calls) for each client, 1 to 100 by default.
@@ -444,8 +479,8 @@ where
         L: Checks<Vocabulary>,
         W: Survival<Vocabulary>,
     {
-        let Program { builder, layout, setups, mains, plans, start } = self;
-        Program { builder: change(builder), layout, setups, mains, plans, start }
+        let Program { builder, layout, setups, mains, plans, start, driver } = self;
+        Program { builder: change(builder), layout, setups, mains, plans, start, driver }
     }
 
     /// Returns the finished scenario.
@@ -477,7 +512,7 @@ where
 impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
     #[track_caller]
     fn build_boxed(self) -> Scenario {
-        let Program { builder, layout, mut setups, mains, plans, start } = self;
+        let Program { builder, layout, mut setups, mains, plans, start, .. } = self;
         let plans = if start.heals_all { sim::healing_all(plans) } else { plans };
         let starts = ClusterStartup::new(start, &layout);
         let (builder, plans) = (starts.add_checks(builder), starts.plans(plans));
