@@ -215,6 +215,18 @@ fn wait_in_vain_is_missing_progress_and_another_violation_ends_the_script() {
 }
 
 #[test]
+fn script_cuts_one_direction_of_one_link() {
+    let script = |sim: &mut Script<'_, Node>| {
+        sim.inject("silence n2->n1");
+        sim.run(SECOND);
+        assert_eq!(sim.node(N1).largest, 1);
+        sim.send(N1, N1, Plain(9));
+        sim.run_until(SECOND, |nodes| nodes.iter().all(|node| node.largest == 9));
+    };
+    gossip(Flaw::None).nodes(2..=2).script(script).build().try_check(0..20).unwrap();
+}
+
+#[test]
 fn mistake_in_a_test_is_one_line_and_no_failure() {
     let refuses = |scenario: Scenario, reason: &str| {
         let error = scenario.try_check([1]).unwrap_err();
