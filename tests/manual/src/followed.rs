@@ -25,7 +25,12 @@ pub const RUST_TUTORIALS: [&str; 7] =
 pub const ACTOR_GUIDES: [&str; 3] =
     ["docs/guides/rust/actors.md", "docs/guides/rust/clients.md", "docs/guides/rust/scripts.md"];
 /// The guides for programs that are linked into a test.
-pub const PROGRAM_GUIDES: [&str; 2] = ["docs/guides/rust/services.md", "docs/guides/rust/threads.md"];
+pub const PROGRAM_GUIDES: [&str; 4] = [
+    "docs/guides/rust/services.md",
+    "docs/guides/rust/program-scripts.md",
+    "docs/guides/rust/from-turmoil.md",
+    "docs/guides/rust/threads.md",
+];
 
 /// Returns the pages that need only the program `squall`.
 pub fn server_guides() -> Vec<String> {
