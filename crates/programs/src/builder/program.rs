@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::io::{self, Write};
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
+use std::panic::Location;
 use std::path::PathBuf;
 use std::process::Termination;
 use std::sync::Arc;
@@ -19,9 +20,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::knobs::DATE_S;
 use sim::labels::is_reserved;
+use sim::scripting::wait_for_clients_at;
 use sim::{
     AwaitedClients, BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness,
-    LivenessProperty, Plans, Property, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
+    LivenessProperty, Plans, Property, Script, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
 use super::eventually::Eventually;
@@ -52,6 +54,12 @@ use crate::vocabulary::Vocabulary;
 const OUTDATED_CAPTURES: &str = "this test builds the program again, but its nodes keep the values that the closures captured the \
                                  first time: pass these by a `Setup` or a knob, or build the program once";
 
+/// The virtual time for a client's script. It lets a `connect` give up, which takes Linux 127 s.
+const CLIENT_SCRIPT_MAX: Duration = Duration::from_secs(300);
+
+const ONE_CLIENT: &str =
+    "expected either `clients` or `client_script`: for several clients, use `clients` and `script`";
+
 /// What a process runs.
 pub(crate) enum EntryPoint {
     /// A function, which returns why it has ended.
@@ -73,6 +81,15 @@ where
     mains: EntryPoints,
     plans: Plans,
     pub(super) start: StartupSettings,
+    driver: Driver,
+}
+
+/// What decides the faults of a run. A second one would silently replace the first, with all its assertions.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Driver {
+    Seed,
+    Script,
+    Client,
 }
 
 /// The code that runs in the processes of a scenario.
@@ -146,7 +163,15 @@ impl Program {
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
         let mains = EntryPoints { nodes, client: EntryPoint::Idle, allowed_panics: Vec::new() };
         let setups = Setups { of_groups, ..Setups::default() };
-        Program { builder, layout, setups, mains, plans: Plans::default(), start: StartupSettings::default() }
+        Program {
+            builder,
+            layout,
+            setups,
+            mains,
+            plans: Plans::default(),
+            start: StartupSettings::default(),
+            driver: Driver::Seed,
+        }
     }
 }
 
@@ -240,7 +265,11 @@ where
     ///
     /// After the heal, a client must return, or keep getting responses to its [calls](ProgramContext::calls). Otherwise it violates
     /// the property `recovery`. So let a loop without such calls run only until [`is_healed`](ProgramContext::is_healed).
+    ///
+    /// # Panics
+    /// Panics after [`client_script`](Self::client_script).
     #[must_use]
+    #[track_caller]
     pub fn clients<F>(
         mut self,
         count: RangeInclusive<u16>,
@@ -249,12 +278,48 @@ where
     where
         F: Future<Output: Termination>,
     {
+        assert!(self.driver != Driver::Client, "{ONE_CLIENT}");
         self.mains.client = EntryPoint::Linked(Box::new(move |place| {
             block_on(async { failure_of(main(place).await).map(os::exit) });
             record::finished();
             idle()
         }));
         self.scenario(|builder| builder.clients::<Hosted>(count))
+    }
+
+    /// Lets a function drive the run of each seed from outside: inject a fault, let time pass, wait for a node, and repair. Its panic
+    /// violates the property `script`. With a [warm-up](Self::ready), it begins when the nodes are ready.
+    ///
+    /// Seeds then draw no faults, unless [`Builder::faults`] asks for some. The clients can [inject](ProgramContext::inject) faults too,
+    /// until the function returns.
+    ///
+    /// # Panics
+    /// Panics if the test has a script already.
+    #[must_use]
+    #[track_caller]
+    pub fn script(self, steps: impl Fn(&mut Script<'_, Hosted>) + Send + Sync + 'static) -> Self {
+        assert!(self.driver == Driver::Seed, "expected one call of `script` or `client_script`, received two");
+        Program { driver: Driver::Script, ..self }.scenario(|builder| builder.script(steps))
+    }
+
+    /// Lets one client drive the run of each seed: it [injects](ProgramContext::inject) faults between its own requests. The run fails
+    /// unless the client returns without an error within five minutes of virtual time.
+    ///
+    /// This is short for one of the [`clients`](Self::clients), and a [`script`](Self::script) that only
+    /// [waits for it](Script::wait_for_clients).
+    ///
+    /// # Panics
+    /// Panics if the test has clients or a script already.
+    #[must_use]
+    #[track_caller]
+    pub fn client_script<F>(self, main: impl Fn(ProgramContext) -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output: Termination>,
+    {
+        let caller = Location::caller();
+        assert!(matches!(self.mains.client, EntryPoint::Idle), "{ONE_CLIENT}");
+        let program = self.clients(1..=1, main).script(move |sim| wait_for_clients_at(sim, CLIENT_SCRIPT_MAX, caller));
+        Program { driver: Driver::Client, ..program }
     }
 
     /// Sets the number of [calls](ProgramContext::calls) for each client, 1 to 100 by default.
@@ -414,8 +479,8 @@ where
         L: Checks<Vocabulary>,
         W: Survival<Vocabulary>,
     {
-        let Program { builder, layout, setups, mains, plans, start } = self;
-        Program { builder: change(builder), layout, setups, mains, plans, start }
+        let Program { builder, layout, setups, mains, plans, start, driver } = self;
+        Program { builder: change(builder), layout, setups, mains, plans, start, driver }
     }
 
     /// Returns the finished scenario.
@@ -447,7 +512,7 @@ where
 impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
     #[track_caller]
     fn build_boxed(self) -> Scenario {
-        let Program { builder, layout, mut setups, mains, plans, start } = self;
+        let Program { builder, layout, mut setups, mains, plans, start, .. } = self;
         let plans = if start.heals_all { sim::healing_all(plans) } else { plans };
         let starts = ClusterStartup::new(start, &layout);
         let (builder, plans) = (starts.add_checks(builder), starts.plans(plans));
@@ -474,6 +539,8 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             builder.checks((answers, AssertionChecker, (MalformedRecordCheck::default(), first_starts))).build();
         let awaited = Arc::new(AwaitedClients { is_excused: is_stranded });
         let scenario = if has_linked_clients { scenario.with_constant(awaited) } else { scenario };
+        let scenario =
+            if scenario.spec().is_scripted { scenario.with_constant(Arc::new(layout.wording())) } else { scenario };
         let scenario = match starts.accept(scenario) {
             Ok(scenario) => settled_by(scenario, malformed::settle),
             // Not in a closure: the panic would report its location in place of the caller's.
