@@ -80,6 +80,16 @@ fn a_crash_leaves_one_of_the_versions_of_a_sector() {
 }
 
 #[test]
+fn an_append_of_zeros_can_be_lost() {
+    for (fate, len, facts) in [(OLD, 0, &[][..]), (KEPT, 8, &[1][..])] {
+        let (mut bench, log) = Bench::with_log();
+        bench.write(log, 0, &[0; 8], 1);
+        assert_eq!(bench.disk.crash(0, fate).facts, facts);
+        assert_eq!(bench.disk.read("log").len(), len);
+    }
+}
+
+#[test]
 fn sectors_have_separate_fates_and_facts_need_all_earlier_writes() {
     let (mut bench, log) = Bench::with_log();
     for (fact, byte) in [(0, b'a'), (1, b'b'), (2, b'c')] {

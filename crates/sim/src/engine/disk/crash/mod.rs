@@ -286,7 +286,13 @@ impl<'a> Wreck<'a> {
     /// The least length that holds all surviving bytes.
     fn length_of_data(&self) -> u64 {
         let (first, len) = self.last_resize();
-        (first..self.changes.len()).flat_map(|index| self.extents(index)).fold(len, |len, (_, there)| len.max(there))
+        // A lost write of zeros looks like a kept one, but only within the file. It does not make the file longer.
+        let is_lost = |index, at| self.behind.get(&(at / SECTOR_LEN)).is_some_and(|it| it.lost.contains(&index));
+        let kept = |index: usize| {
+            let is_zeros = self.changes[index].1.iter().all(|byte| *byte == 0);
+            self.extents(index).filter(move |(part, _)| !(is_zeros && is_lost(index, part.start)))
+        };
+        (first..self.changes.len()).flat_map(kept).fold(len, |len, (_, there)| len.max(there))
     }
 
     fn resolved(&self) -> Vec<Resolved> {
