@@ -437,6 +437,8 @@ pub(crate) struct Strikes<'a> {
     messages: BTreeMap<&'a Target, Option<Sent>>,
     /// The faults of a script, which are in no plan.
     scripted: Vec<String>,
+    /// The positions of those faults that have no end yet, by their ids.
+    open: BTreeMap<u32, usize>,
     planned: &'a [Item],
 }
 
@@ -455,6 +457,7 @@ impl<'a> Strikes<'a> {
             events: BTreeMap::new(),
             messages: of_messages.map(|item| (&item.target, None)).collect(),
             scripted: Vec::new(),
+            open: BTreeMap::new(),
             planned: items,
         }
     }
@@ -465,8 +468,13 @@ impl<'a> Strikes<'a> {
                 self.events.insert(item.id, record.event);
                 if self.planned.iter().all(|planned| planned.id != item.id) {
                     self.scripted.push(item.to_string());
+                    self.open.extend(item.lasts_ns.is_none().then(|| (item.id, self.scripted.len() - 1)));
                 }
             }
+            (Event::Plan(PlanEvent::ItemEnded { id }), _) if let Some(position) = self.open.remove(id) => {
+                self.scripted[position] += &format!(" until {}", record.time);
+            }
+            (Event::Plan(PlanEvent::Healed { .. }), _) => self.open.clear(),
             (Event::Script(ScriptEvent::ScriptHandles { handling, message }), _) => {
                 self.scripted.push(format!("at {} {} {message}", record.time, handling.verb()));
             }
