@@ -68,8 +68,8 @@ pub use log::{
 };
 pub use paxos::{AcceptedSurvives, OneValuePerSlot, PromiseKept};
 pub use raft::{
-    Backtracking, ElectionSafety, LeaderAppendOnly, LeaderVote, LeaseExclusive, LogMatching, MatchTruth, NoDisruption,
-    ProgressSanity, ReadQuorum, VoteOnce, VoteUpToDate,
+    Backtracking, ElectionSafety, LeaderAppendOnly, LeaderVote, LeaseExclusive, LeasePromise, LogMatching, MatchTruth,
+    NoDisruption, ProgressSanity, ReadQuorum, VoteOnce, VoteUpToDate,
 };
 pub use voters::Voters;
 pub use zab::PrimaryOrder;
@@ -225,6 +225,7 @@ mod tests {
         );
         let more = (
             Property::new("read_quorum", ReadQuorum::default()),
+            Property::new("lease_promise", LeasePromise::new(|_| Duration::from_millis(9))),
             Property::new("no_disruption", NoDisruption::default()),
             Property::new("read_content", ReadContent::default()),
             Property::new("read_floor", ReadFloor::default()),

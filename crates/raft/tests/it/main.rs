@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `driver` | a single node with hand-made inputs |
 //! | `cluster` | several nodes with messages, disks and crashes under a test's control; it checks Raft's properties after every step |
-//! | `election`, `steadiness`, `durability`, `following`, `leading`, `recovery`, `boundary` | single nodes, by subject |
+//! | `election`, `steadiness`, `durability`, `following`, `leading`, `leases`, `recovery`, `boundary` | single nodes, by subject |
 //! | `scenarios` | clusters in known situations |
 //! | `budgets` | limits on messages and bytes |
 //! | `transcripts` | clusters driven by readable files of commands and expected output |
@@ -21,6 +21,7 @@ mod election;
 mod exhaustive;
 mod following;
 mod leading;
+mod leases;
 mod recovery;
 mod scenarios;
 mod steadiness;

@@ -19,10 +19,12 @@ use std::time::Duration;
 
 use campaign::Builder;
 use hosting::KEYS;
-use oracle::consensus::{Acknowledged, AtRest, LeaseExclusive, LogFact, ReadFloor, ReadQuorum, Replicated};
+use oracle::consensus::{
+    Acknowledged, AtRest, LeaseExclusive, LeasePromise, LogFact, ReadFloor, ReadQuorum, Replicated,
+};
 use oracle::linearizability::model::map::Operation;
 use oracle::linearizability::{Answer, FinalAnswers, Linearizability, Map, Modelled, Output};
-use sim::{AllReturn, Case, Checks, DurableMajority, Fault, Process, Protocol};
+use sim::{AllReturn, Case, Checks, DurableMajority, Process, Protocol};
 
 use crate::raft::members::changing;
 use crate::raft::{Replica, cluster};
@@ -87,9 +89,11 @@ pub type Node = Replica<Kv, Store>;
 /// The time allowed for the final reads after the heal. It is long for the same reasons as in the scenario `raft`.
 const FINAL_READS_BOUND: Duration = Duration::from_secs(120);
 
-/// The rates of two clocks in `kv/leases` differ at most by this, in millionths: one is a tenth too slow, and the other
-/// a tenth too fast.
-const DRIFT_PPM: u64 = 200_000;
+/// The largest error in the rate of a clock in `kv/leases`, in millionths.
+const CLOCK_ERROR_PPM: u32 = 100_000;
+
+/// The largest difference between the rates of two clocks: one is too slow, and the other too fast.
+const DRIFT_PPM: u64 = 2 * CLOCK_ERROR_PPM as u64;
 
 /// Returns the scenario `kv/leases`.
 pub fn leases() -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
@@ -98,10 +102,9 @@ pub fn leases() -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
         .knob("lease_drift_ppm", DRIFT_PPM..=DRIFT_PPM)
         .knob("check_quorum", 1..=1)
         .knob("logged_reads", 0..=0)
-        .arrange(|case| {
-            crate::replicated::stall_for_good(case);
-            without_stopped_clocks(case);
-        })
+        .clock_drift_max_ppm(CLOCK_ERROR_PPM)
+        .triggers(&["confirmed"])
+        .checker("lease_promise", LeasePromise::new(promise))
         .checker("lease_exclusive", LeaseExclusive::default())
 }
 
@@ -113,13 +116,10 @@ pub fn members() -> Builder<Node, Client, impl Checks<Kv>, AllReturn> {
         .liveness("at_rest", FINAL_READS_BOUND, AtRest::default())
 }
 
-/// Replaces clocks that stand still by slow ones. A lease on such a clock never ends.
-fn without_stopped_clocks(case: &mut Case) {
-    for item in &mut case.plan.items {
-        if let sim::Action::Inject(Fault::ClockRate { error_ppm }) = &mut item.action {
-            *error_ppm = (*error_ppm).max(-100_000);
-        }
-    }
+/// Returns a true time that ends before the shortest election timeout does, even on the fastest clock.
+fn promise(case: &Case) -> Duration {
+    let timeout = Duration::from_millis(case.knobs["election_timeout_ms"]);
+    timeout - timeout * CLOCK_ERROR_PPM / 1_000_000
 }
 
 /// Returns the scenario `kv`.

@@ -6,7 +6,7 @@
 //! | `node` | the adapter: carries out the core's effects |
 //! | `reporter` | the facts and coverage goals of each step |
 //! | `settings` | the core's settings and first state, from the knobs |
-//! | `operator` | requests for other leaders and members |
+//! | `operator` | requests for other leaders, other members and new leases |
 //! | `record` | the core's records as bytes |
 //! | `message` | tags, sizes and damage of the core's messages |
 //! | [`members`] | scenario `raft/members`: nodes join and leave |

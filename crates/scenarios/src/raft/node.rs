@@ -120,6 +120,9 @@ where
     fn on_deadline(&mut self, io: &mut Io<'_, P>) {
         // Otherwise a stalled disk would hold back the proposals for ever.
         self.propose_burst(io);
+        if let Some(renewal) = operator::renewal(&self.raft, io) {
+            self.step(renewal, &[], io);
+        }
         self.step(Input::Deadline, &[], io);
         if let Some(change) = operator::change(&self.raft, io) {
             self.step(change, &[], io);
@@ -252,6 +255,8 @@ where
             Effect::Send { to, message, after } => self.send(sim_id(to), message, after, io),
             Effect::Apply(entry) => self.apply(&entry, io),
             Effect::Restore(snapshot) => self.restore(&snapshot, io),
+            // Nobody waits for the read that renews a lease.
+            Effect::Read { request: RequestId(0) } => {}
             Effect::Read { request } => self.read(request, io),
             Effect::Reply { request, outcome } => {
                 let reader = self.reads.remove(&request).map(|(reader, _)| [reader]);

@@ -1,4 +1,4 @@
-//! The requests of an operator to the leader. They come at random moments.
+//! The requests of an operator to the leader. Most come at random moments.
 
 use raft::{Input, Members, Raft, RequestId, Role};
 use sim::{Io, NodeId, Protocol, sample};
@@ -16,6 +16,12 @@ pub(super) fn transfer(raft: &Raft, io: &mut Io<'_, impl Protocol>) -> Option<In
         io.reached("transfer_to_unreachable");
     }
     Some(Input::Transfer { request: RequestId(0), to })
+}
+
+/// Reads to renew a lease that has ended. So even an idle cluster has leases, and in it any node can win an election.
+pub(super) fn renewal(raft: &Raft, io: &Io<'_, impl Protocol>) -> Option<Input> {
+    let wants_lease = raft.config().lease_drift_ppm.is_some() && raft.role() == Role::Leader && !io.is_healed();
+    (wants_lease && !raft.has_lease(io.now().as_duration())).then_some(Input::Read { request: RequestId(0) })
 }
 
 /// Asks for other members now and then. After the faults, all nodes become voters.

@@ -127,7 +127,7 @@ where
 }
 
 /// Stalls one disk shortly before the heal. If it is that of a leader outside of the healed core, progress needs another leader.
-pub(crate) fn stall_for_good(case: &mut Case) {
+fn stall_for_good(case: &mut Case) {
     if case.knobs[LASTING_STALLS] > 0 {
         let place = sample::below(mix(case.seed.0, content_hash(LASTING_STALLS)), case.nodes.len() as u64);
         let when = When::at(Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 100 * 99));
