@@ -30,9 +30,15 @@ pub(crate) struct Arguments {
     /// Write the results to this file as JSON
     #[arg(long, value_name = "FILE")]
     pub(super) json: Option<PathBuf>,
-    /// Run 100 random changes to the cores instead, from this output of `cargo mutants --list --json`
+    /// Run random changes to the cores instead, from this output of `cargo mutants --list --json`
     #[arg(long, value_name = "FILE", conflicts_with_all = ["names", "tuning", "json"])]
     pub(super) sample: Option<PathBuf>,
+    /// Number of changes in the sample
+    #[arg(long, value_name = "N", default_value_t = 100, requires = "sample")]
+    pub(super) changes: usize,
+    /// Number of changes to leave out before the sample, such as those of earlier samples
+    #[arg(long, value_name = "N", default_value_t = 0, requires = "sample")]
+    pub(super) skip: usize,
     /// Run only this command with the mutant ID: `mutants --run P01 -- fuzz raft --seeds 100`
     #[arg(long, value_name = "ID", requires = "command", conflicts_with_all = ["names", "events", "tuning", "fresh", "jobs", "json", "sample"])]
     pub(super) run: Option<String>,

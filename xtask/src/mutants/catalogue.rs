@@ -9,6 +9,7 @@ use sim::FaultKind;
 use wildmatch::WildMatch;
 
 use super::mutant::{Edit, Mutant};
+use super::rules::{self, Rules};
 
 /// The directory of the mutants. It has a directory for each suite with a file for each mutant, and the results in Markdown.
 pub(super) const DIRECTORY: &str = "tests/mutants";
@@ -27,10 +28,11 @@ const ENGINE_SIGNATURES: [&str; 7] = [
     "sim::message_storm",
 ];
 
-/// All mutants, sorted by suite and id.
+/// All mutants, sorted by suite and id, and the safety rules that they break.
 #[derive(Clone, Debug)]
 pub struct Catalogue {
     mutants: Vec<Mutant>,
+    pub(super) rules: Rules,
 }
 
 /// The selection of a command line.
@@ -55,7 +57,7 @@ impl Selected<'_> {
 
 impl Catalogue {
     /// Reads the mutants of the workspace at `root`. Each must match its source file, and may name only existing
-    /// scenarios, properties and fault kinds.
+    /// scenarios, properties and fault kinds. Each safety rule must name one of them.
     ///
     /// # Errors
     /// Returns one line with the first invalid file and the reason.
@@ -87,7 +89,14 @@ impl Catalogue {
                 mutants.push(mutant);
             }
         }
-        Ok(Catalogue { mutants })
+        let catalogue = Catalogue { mutants, rules: Rules::read(root)? };
+        catalogue.check_rules().map_err(|reason| format!("{}: {reason}", rules::SOURCE))?;
+        Ok(catalogue)
+    }
+
+    /// Returns the mutants that break a safety rule.
+    pub fn mutants_of_rules(&self) -> impl Iterator<Item = &Mutant> {
+        self.mutants.iter().filter(|mutant| self.rules.mutants().any(|id| id == mutant.id))
     }
 
     /// All mutants, sorted by suite and id.
@@ -123,6 +132,16 @@ impl Catalogue {
     /// Returns one line with a similar id if there is none.
     pub(super) fn mutant(&self, id: &str) -> Result<&Mutant, String> {
         self.mutants.iter().find(|mutant| mutant.id.eq_ignore_ascii_case(id)).ok_or_else(|| self.no_match(id, None))
+    }
+
+    fn check_rules(&self) -> Result<(), String> {
+        for (index, id) in self.rules.mutants().enumerate() {
+            let mutant = self.mutants.iter().find(|mutant| mutant.id == id).ok_or_else(|| self.no_match(id, None))?;
+            if mutant.impossible.is_some() || self.rules.mutants().take(index).any(|earlier| earlier == id) {
+                return Err(format!("expected a possible mutant of its own for each rule; received {id}"));
+            }
+        }
+        Ok(())
     }
 
     fn no_match(&self, name: &str, control: Option<&str>) -> String {
@@ -213,7 +232,8 @@ mod tests {
 
     fn catalogue() -> Catalogue {
         let named = |suite: &str, id: &str| Mutant { id: id.into(), suite: suite.into(), ..mutant() };
-        Catalogue { mutants: vec![named("raft", "P01"), named("raft", "P12"), named("ring", "M01")] }
+        let mutants = vec![named("raft", "P01"), named("raft", "P12"), named("ring", "M01")];
+        Catalogue { mutants, rules: Rules::default() }
     }
 
     fn selected(names: &[&str]) -> (Vec<String>, bool) {
@@ -238,6 +258,21 @@ mod tests {
     fn unknown_name_is_refused_with_a_similar_one() {
         let refused = catalogue().select(&["P13".into()]).err().expect("P13 does not exist");
         assert!(refused.starts_with("no mutant matches `P13`: did you mean `P12`?"), "{refused}");
+    }
+
+    #[test]
+    fn each_rule_needs_a_possible_mutant_of_its_own() {
+        let check = |ids: [&str; 2]| {
+            let rules = ids.map(|id| format!("{{ mutant = '{id}', source = '', rule = '' }}")).join(", ");
+            let rules = toml::from_str(&format!("[[subject]]\nname = ''\nrules = [{rules}]")).expect("valid rules");
+            let mut catalogue = Catalogue { rules, ..catalogue() };
+            catalogue.mutants[2].impossible = Some("no scenario reaches it".into());
+            catalogue.check_rules()
+        };
+        assert_eq!(check(["P01", "P12"]), Ok(()));
+        for wrong in ["P13", "P01", "M01"] {
+            assert!(check(["P01", wrong]).is_err_and(|reason| reason.contains(wrong)), "{wrong}");
+        }
     }
 
     #[test]

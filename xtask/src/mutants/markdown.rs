@@ -1,10 +1,10 @@
-//! The document with a row for each mutant. It has a section for each suite, so a run of some suites keeps the results of the others.
+//! The document with a row for each mutant. Each row names its commit, so a run of some mutants keeps the results of the others.
 
-use super::catalogue::DIRECTORY;
-use super::control::Control;
+use std::collections::BTreeSet;
+
+use super::control::{Control, ControlRun};
 use super::measure::{Row, Verdict, median_and_worst};
 use super::mutant::Mutant;
-use super::score::{Score, slowest};
 use super::table::shrinkage;
 
 /// The path of the document, relative to the root of the workspace.
@@ -24,94 +24,84 @@ Each section is a suite, and each row is a model-chosen bug from the suite's fol
 | events | the number of events in these seeds: median |
 | shrunk | the failing case before and after shrinking, its virtual time, and the number of runs for it: medians |
 | source | the implementation or paper that has this bug, or a similar one |
+| commit | the measured commit |
 ";
 
 /// The start of a section, before the name of its suite.
 const SECTION: &str = "\n## ";
 
-/// Returns the document with new sections for the suites that `rows` cover completely, or `None` if there is no such suite.
+const HELD_OUT: &str = " *held out*";
+const IMPOSSIBLE: &str = "impossible: ";
+
+/// The row of a mutant in the document.
+pub(super) struct Recorded<'a> {
+    line: &'a str,
+    pub(super) id: &'a str,
+    pub(super) is_held_out: bool,
+    pub(super) by: &'a str,
+    pub(super) seeds: &'a str,
+    pub(super) events: &'a str,
+}
+
+impl Recorded<'_> {
+    /// Whether every campaign has found the mutant, or `None` if the mutant is impossible.
+    pub(super) fn is_found(&self) -> Option<bool> {
+        (!self.by.starts_with(IMPOSSIBLE)).then(|| !self.by.starts_with("**"))
+    }
+}
+
+/// Returns the document with these results in place of the earlier ones.
 ///
 /// `all` are the mutants of the repository, sorted by suite. `earlier` is the present text of the document.
-pub(super) fn update(
-    earlier: &str,
-    all: &[Mutant],
-    rows: &[Row<'_>],
-    control: &Control,
-    commit: &str,
-) -> Option<String> {
-    let (mut text, mut is_updated) = (HEADING.to_owned(), false);
+pub(super) fn update(earlier: &str, all: &[Mutant], measured: &[Row<'_>], control: &Control, commit: &str) -> String {
+    let mut text = HEADING.to_owned();
     for mutants in all.chunk_by(|one, other| one.suite == other.suite) {
         let suite = &mutants[0].suite;
-        let start = rows.iter().position(|row| row.mutant.suite == *suite).unwrap_or(0);
-        let own = &rows[start..][..rows.iter().filter(|row| row.mutant.suite == *suite).count()];
-        let heading = format!("{suite}\n");
-        text += SECTION;
-        if own.len() == mutants.len() {
-            text += &(heading + &results(own, control, commit));
-            is_updated = true;
-        } else if let Some(kept) = earlier.split(SECTION).find(|section| section.starts_with(&heading)) {
-            text += kept;
-        } else {
-            text += &format!("{heading}\nThe bugs in `{DIRECTORY}/{suite}` have no results here.\n");
+        let earlier = suites(earlier).find(|(name, _)| name == suite).map_or("", |(_, section)| section);
+        text += &format!("{SECTION}{suite}\n\n");
+        text += "| id | bug | needs | found by | seeds | worst | events | shrunk | source | commit |\n";
+        text += "|---|---|---|---|--:|--:|--:|---|---|---|\n";
+        for mutant in mutants {
+            let new = measured.iter().find(|row| row.mutant.id == mutant.id).map(|row| line(row, commit));
+            text.extend(new.or_else(|| Some(rows(earlier).find(|row| row.id == mutant.id)?.line.to_owned())));
         }
-    }
-    is_updated.then_some(text)
-}
-
-/// The totals of one suite, as its section states them.
-pub(super) struct Totals<'a> {
-    pub(super) commit: &'a str,
-    pub(super) held_out: Score,
-    pub(super) others: Score,
-}
-
-/// Returns each suite of the document, with its totals if it has results.
-pub(super) fn suites(document: &str) -> impl Iterator<Item = (&str, Option<Totals<'_>>)> {
-    let sections = document.split(SECTION).skip(1).filter_map(|section| section.split_once('\n'));
-    sections.map(|(suite, text)| (suite, totals(text)))
-}
-
-/// Reads the first line that [`results`] writes.
-fn totals(text: &str) -> Option<Totals<'_>> {
-    let (commit, rest) = text.strip_prefix("\nMeasured at commit ")?.split_once(". Held out: ")?;
-    let (held_out, rest) = rest.split_once(" are found. Others: ")?;
-    let (others, _) = rest.split_once(" are found.")?;
-    Some(Totals { commit, held_out: Score::parse(held_out)?, others: Score::parse(others)? })
-}
-
-/// Returns the results of one suite.
-fn results(rows: &[Row<'_>], control: &Control, commit: &str) -> String {
-    let [held_out, others] = Score::held_out_and_others(rows);
-    let left_out = match rows.iter().filter(|row| row.measured.is_none()).count() {
-        0 => String::new(),
-        1 => " Not run: 1. Its row gives the reason.".to_owned(),
-        count => format!(" Not run: {count}. Each row gives the reason."),
-    };
-    let mut text = format!(
-        "\nMeasured at commit {commit:.7}. Held out: {held_out} are found. Others: {others} are found.{left_out}\n"
-    );
-    let slowest: Vec<String> = slowest(rows, 3).iter().map(|(id, events)| format!("{id} ({events})")).collect();
-    if !slowest.is_empty() {
-        text += &format!("The slowest, with the median number of events: {}.\n", slowest.join(", "));
-    }
-    text += "\n| id | bug | needs | found by | seeds | worst | events | shrunk | source |\n";
-    text += "|---|---|---|---|--:|--:|--:|---|---|\n";
-    rows.iter().for_each(|row| text += &line(row));
-    text += "\n| control | seeds | events | violation |\n|---|--:|--:|---|\n";
-    for run in control.scenarios.iter().filter(|run| rows.iter().any(|row| row.mutant.scenarios.contains(&run.name))) {
-        let violation = run.signature.as_ref().map_or("none".into(), |signature| format!("`{signature}`"));
-        text += &format!("| `{}` | {} | {} | {violation} |\n", run.name, run.seeds, run.events);
+        text += "\n| control | seeds | events | violation | commit |\n|---|--:|--:|---|---|\n";
+        for scenario in mutants.iter().flat_map(|mutant| &mutant.scenarios).collect::<BTreeSet<_>>() {
+            let new = control.scenarios.iter().find(|run| run.name == *scenario).map(|run| control_line(run, commit));
+            let is_kept = |line: &&str| line.starts_with(&format!("| `{scenario}` |"));
+            text.extend(new.or_else(|| earlier.split_inclusive('\n').find(is_kept).map(str::to_owned)));
+        }
     }
     text
 }
 
-fn line(row: &Row<'_>) -> String {
+/// Returns each suite of the document, with its section.
+pub(super) fn suites(document: &str) -> impl Iterator<Item = (&str, &str)> {
+    document.split(SECTION).skip(1).filter_map(|section| section.split_once('\n'))
+}
+
+/// Reads the rows that [`line`] has written, in a section or in the whole document.
+pub(super) fn rows(text: &str) -> impl Iterator<Item = Recorded<'_>> {
+    text.split_inclusive('\n').filter_map(|line| {
+        let cells: Vec<&str> = line.strip_prefix("| ")?.split(" | ").collect();
+        let [name, _, _, by, seeds, _, events, _, _, _] = cells[..] else { return None };
+        let id = name.trim_end_matches(HELD_OUT);
+        (id != "id").then_some(Recorded { line, id, is_held_out: id != name, by, seeds, events })
+    })
+}
+
+fn control_line(ControlRun { name, seeds, events, signature }: &ControlRun, commit: &str) -> String {
+    let violation = signature.as_ref().map_or("none".into(), |signature| format!("`{signature}`"));
+    format!("| `{name}` | {seeds} | {events} | {violation} | {commit:.7} |\n")
+}
+
+fn line(row: &Row<'_>, commit: &str) -> String {
     let Row { mutant, measured } = row;
     let needs = if mutant.faults.is_empty() { "-".into() } else { mutant.faults.join(", ") };
     let [by, seeds, worst, events, shrunk] = match measured {
         None => {
             let why = mutant.impossible.as_deref().unwrap_or_default();
-            [format!("impossible: {why}"), "-".into(), "-".into(), "-".into(), "-".into()]
+            [format!("{IMPOSSIBLE}{why}"), "-".into(), "-".into(), "-".into(), "-".into()]
         }
         Some(measured) => {
             let by = measured.violations().into_iter().map(|(signature, scenario)| match scenario == mutant.suite {
@@ -128,15 +118,14 @@ fn line(row: &Row<'_>) -> String {
             [by, seeds, worst, events, shrunk]
         }
     };
-    let id = if mutant.is_held_out() { format!("{} *held out*", mutant.id) } else { mutant.id.clone() };
+    let id = if mutant.is_held_out() { format!("{}{HELD_OUT}", mutant.id) } else { mutant.id.clone() };
     let cells = [&id, &mutant.breaks, &needs, &by, &seeds, &worst, &events, &shrunk, &mutant.source];
-    format!("| {} |\n", cells.map(|cell| cell.trim().replace('|', "\\|")).join(" | "))
+    format!("| {} | {commit:.7} |\n", cells.map(|cell| cell.trim().replace('|', "\\|")).join(" | "))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mutants::control::ControlRun;
     use crate::mutants::measure::tests::measured;
     use crate::mutants::mutant::tests::mutant;
 
@@ -148,39 +137,38 @@ mod tests {
         Row { mutant, measured: Some(measured([Some("raft::log_matching"); 5])) }
     }
 
-    fn control() -> Control {
-        Control { scenarios: vec![ControlRun { name: "raft".into(), seeds: 30, events: 9, signature: None }] }
+    fn control(scenario: &str) -> Control {
+        Control { scenarios: vec![ControlRun { name: scenario.into(), seeds: 30, events: 9, signature: None }] }
     }
 
     #[test]
-    fn each_suite_lists_its_commit_its_mutants_and_its_control() {
-        let all = [of_suite("raft", "P99"), Mutant { breaks: "a | b".into(), ..of_suite("ring", "P99") }];
-        let rows = [found(&all[0]), Row { mutant: &all[1], measured: Some(measured([None; 5])) }];
-        let text = update("", &all, &rows, &control(), "c0ffee123").expect("both suites are complete");
+    fn each_suite_lists_its_mutants_and_its_control() {
+        let all = [of_suite("raft", "P99"), Mutant { breaks: "a | b".into(), ..of_suite("ring", "K15") }];
+        let measured = [found(&all[0]), Row { mutant: &all[1], measured: Some(measured([None; 5])) }];
+        let text = update("", &all, &measured, &control("raft"), "c0ffee123");
         for expected in [
-            "\n## raft\n\nMeasured at commit c0ffee1. Held out: 0 of 0 are found. Others: 1 of 1 are found.\n",
-            "\nThe slowest, with the median number of events: P99 (30).\n",
-            "\n| P99 | the letter | - | `raft::log_matching` | 3 | 5 | 30 | - | a primer |\n",
-            "\n| `raft` | 30 | 9 | none |\n\n## ring\n",
-            "\n| P99 | a \\| b | - | **missed: 5 silent** | - | - | - | - | a primer |\n",
+            "\n| P99 | the letter | - | `raft::log_matching` | 3 | 5 | 30 | - | a primer | c0ffee1 |\n",
+            "\n| `raft` | 30 | 9 | none | c0ffee1 |\n\n## ring\n",
+            "\n| K15 *held out* | a \\| b | - | **missed: 5 silent** | - | - | - | - | a primer | c0ffee1 |\n",
+            "| `raft` |",
         ] {
             assert_eq!(text.matches(expected).count(), 1, "{expected} in {text}");
         }
-        assert_eq!(text.matches("| `raft` |").count(), 1, "{text}");
+        let read: Vec<_> = rows(&text).map(|row| (row.id, row.is_held_out, row.is_found(), row.events)).collect();
+        assert_eq!(read, [("P99", false, Some(true), "30"), ("K15", true, Some(false), "-")]);
     }
 
     #[test]
-    fn only_complete_suites_are_replaced() {
-        let all = [of_suite("raft", "P1"), of_suite("raft", "P2"), of_suite("ring", "M1"), of_suite("wal", "W1")];
-        let run = |earlier: &str, selected: &[Mutant], commit: &str| {
-            update(earlier, &all, &selected.iter().map(found).collect::<Vec<_>>(), &control(), commit)
-        };
-        assert_eq!(run("", &all[..1], "first"), None);
-        let first = run("", &all[..2], "first").expect("`raft` is complete");
-        let second = run(&first, &all[1..3], "second").expect("`ring` is complete");
-        let [first, second] = [&first, &second].map(|text| text.split(SECTION).collect::<Vec<&str>>());
-        assert_eq!(first[2], "ring\n\nThe bugs in `tests/mutants/ring` have no results here.\n");
-        assert!(second[2].starts_with("ring\n\nMeasured at commit second."), "{second:?}");
-        assert_eq!((second.len(), second[1], second[3]), (4, first[1], first[3]));
+    fn only_measured_rows_are_replaced_and_those_of_removed_mutants_go() {
+        let all = [of_suite("raft", "P1"), of_suite("raft", "P2"), of_suite("raft", "P3"), of_suite("ring", "M1")];
+        let first = update("", &all, &all.each_ref().map(found)[..3], &control("raft"), "first");
+        assert_eq!(rows(&first).count(), 3, "{first}");
+        let second = update(&first, &all[1..], &all.each_ref().map(found)[2..], &control("ring"), "second");
+        let commits = second.lines().filter_map(|line| Some((line.split(' ').nth(1)?, line.rsplit(' ').nth(1)?)));
+        let commits: Vec<_> = commits.filter(|(_, commit)| ["first", "second"].contains(commit)).collect();
+        assert_eq!(
+            commits,
+            [("P2", "first"), ("P3", "second"), ("`raft`", "first"), ("M1", "second"), ("`ring`", "second")]
+        );
     }
 }

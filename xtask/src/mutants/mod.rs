@@ -15,8 +15,9 @@
 //! | `cache` | the results of earlier runs |
 //! | `median` | medians with missing values |
 //! | `sample` | random changes to the cores, and the reviews of the survivors |
-//! | `score` | the number of found mutants, and the slowest ones |
+//! | `score` | the number of found mutants |
 //! | `table`, `document`, `markdown` | the results on stdout, as JSON, and as `tests/mutants/RESULTS.md` |
+//! | `rules` | the safety rules with their mutants, as `tests/mutants/RULES.md` |
 //! | `summary` | the method and the totals, as `docs/results/mutants.md` |
 
 mod args;
@@ -30,6 +31,7 @@ mod measure;
 mod median;
 mod mutant;
 mod place;
+mod rules;
 mod sample;
 mod score;
 mod sources;
@@ -106,7 +108,7 @@ fn run(scenarios: &[Scenario], arguments: &Arguments) -> Result<Exit, String> {
         return Ok(runner.run_command(mutant));
     }
     if let Some(list) = &arguments.sample {
-        return runner.sample(list);
+        return runner.sample(&catalogue, list);
     }
     let rows: Vec<Row<'_>> = selected.mutants.iter().filter_map(|mutant| runner.row(mutant)).collect();
     let control = if selected.control { runner.control(&catalogue) } else { None };
@@ -158,16 +160,18 @@ impl Runner<'_> {
     }
 
     /// Runs one campaign for each change of a random sample, and writes the results.
-    fn sample(mut self, list: &Path) -> Result<Exit, String> {
+    fn sample(mut self, catalogue: &Catalogue, list: &Path) -> Result<Exit, String> {
         let reviews = Reviews::read(&self.place.root)?;
         let text = fs::read_to_string(list).map_err(|error| format!("--sample {}: {error}", list.display()))?;
-        let mutants =
-            sample::draw(&text, &self.sources).map_err(|reason| format!("--sample {}: {reason}", list.display()))?;
+        let Arguments { skip, changes, .. } = *self.arguments;
+        let mutants = sample::draw(&text, skip..skip.saturating_add(changes), &self.sources)
+            .map_err(|reason| format!("--sample {}: {reason}", list.display()))?;
         let outcomes = mutants.iter().map_while(|mutant| Some(Tried { mutant, outcome: self.outcome(mutant)? }));
         let tried: Vec<Tried<'_>> = outcomes.collect();
         let (events, commit) = (self.arguments.events.get(), document::commit(&self.place.root));
-        self.write(sample::PATH, &sample::render(&tried, mutants.len(), events, &reviews, &commit))?;
-        self.write_summary()?;
+        let section = sample::render(&tried, skip..skip + mutants.len(), events, &reviews, &commit);
+        self.write(sample::PATH, &sample::update(&self.read(sample::PATH)?, &section))?;
+        self.write_summaries(catalogue)?;
         let is_open = |tried: &Tried<'_>| tried.outcome.survived() && !reviews.excuse(&tried.mutant.breaks);
         Ok(if tried.iter().any(is_open) { self.exit.and(MISSED) } else { self.exit })
     }
@@ -277,16 +281,17 @@ impl Runner<'_> {
         if let Some(control) = control.filter(|_| self.arguments.events.get() == args::EVENTS) {
             let earlier = self.read(markdown::PATH)?;
             let commit = document::commit(&self.place.root);
-            if let Some(text) = markdown::update(&earlier, catalogue.mutants(), rows, control, &commit) {
-                self.write(markdown::PATH, &text)?;
-                self.write_summary()?;
-            }
+            self.write(markdown::PATH, &markdown::update(&earlier, catalogue.mutants(), rows, control, &commit))?;
+            self.write_summaries(catalogue)?;
         }
         Ok(self.exit)
     }
 
-    fn write_summary(&self) -> Result<(), String> {
-        self.write(summary::PATH, &summary::render(&self.read(markdown::PATH)?, &self.read(sample::PATH)?))
+    /// Writes the documents that follow from the results.
+    fn write_summaries(&self, Catalogue { rules, .. }: &Catalogue) -> Result<(), String> {
+        let results = self.read(markdown::PATH)?;
+        self.write(rules::PATH, &rules.render(&results))?;
+        self.write(summary::PATH, &summary::render(rules, &results, &self.read(sample::PATH)?))
     }
 
     /// Reads a document of the repository. A missing one is empty.

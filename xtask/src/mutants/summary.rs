@@ -1,6 +1,7 @@
 //! The page `docs/results/mutants.md`: the method, and the totals of each suite.
 
-use super::markdown::{self, Totals};
+use super::markdown;
+use super::rules::Rules;
 use super::sample;
 use super::score::Score;
 
@@ -12,11 +13,25 @@ const HEADING: &str = "\
 
 `cargo xtask mutants` writes this file. Do not edit it.
 
-A *mutant* is a bug that the command plants in a copy of our own systems. Neither score predicts how many bugs Squall finds in another system.
+A *mutant* is a bug that the command plants in a copy of our own systems. No score predicts how many bugs Squall finds in another system.
 The figures are counts, so they do not depend on the machine.
 
 | mutants | campaigns find | bias |
 |---|--:|---|
+";
+
+const RULES: &str = "\
+## Safety rules
+
+[The list of rules](../../tests/mutants/RULES.md) is model-written, from the Raft dissertation and the documentation of `raft` and `ring`.
+Each rule has one of the chosen mutants, and the median seeds until a campaign finds it. A test fails if a rule has no measured mutant,
+or if no rule's mutant lists one of the safety properties.
+
+`cargo xtask fuzz` divides 30 s among 17 scenarios, and keeps a third for runs with denser faults. On two cores, the seeds of one scenario get 2.35 CPU seconds.
+A mutant counts as found by this *default campaign* if its median is at most 1.3 million events.
+
+No scenario has the following guarantees of `ring`, so only its own tests check them: the plans for replicas, the positions that
+[the scheme V1](../systems/ring-v1.md) specifies, and different digests for different rings.
 ";
 
 const CHOSEN: &str = "\
@@ -27,22 +42,24 @@ These mutants are model-chosen, and many imitate published bugs.
 - Each mutant runs in five campaigns, with the bases 1 to 5. It counts as *found* if every campaign violates one of its expected
   properties within 20 million events. The totals leave out mutants that no scenario can show.
 - A hash of the id *holds out* a third of the mutants. We tune workloads and checkers only on the others.
-- The *control* runs the sources without a mutant, to detect false alarms. Each scenario runs ten times the median number of seeds of its
-  slowest mutant.
+- The *control* runs the sources without a mutant, to detect false alarms. Each scenario runs ten times the median number of seeds of the
+  slowest mutant that was measured with it.
+- Each row of the results names its commit.
 
 ```console
 $ cargo xtask mutants                     # all suites
 $ cargo xtask mutants 'paxos/*' control   # one suite; the results of the others stay
 ```
 
-| suite | found | held out | others | measured at commit |
-|---|--:|--:|--:|---|
+| suite | found | held out | others |
+|---|--:|--:|--:|
 ";
 
 const RANDOM_CHANGES: &str = "\
 ## Random changes
 
-[cargo-mutants](https://mutants.rs) lists all small changes to the cores `raft`, `ring` and `wal`, and a hash of the name selects 100 of them.
+[cargo-mutants](https://mutants.rs) lists all small changes to the cores, and a hash of the name orders them.
+The first sample has the first 100 changes to `raft`, `ring` and `wal`. The second has the changes 101 to 140 among those to `raft` and `ring`.
 `cargo xtask mutants --sample FILE` plants each one in a copy of the sources, and runs one campaign and no unit test. The score leaves out changes that do not compile.
 [CONTRIBUTING.md](../../CONTRIBUTING.md#where-to-add-things) has the commands.
 
@@ -55,49 +72,54 @@ Not each surviving change is a bug. [The results](../../tests/mutants/SAMPLE.md)
 | unused | no scenario needs the changed behaviour |
 | gap | campaigns should find it |
 
-We wrote the scenarios `raft/requests` and `wal/rot` for the eight gaps of the sample at commit c6e4271. With each gap planted alone, `cargo xtask fuzz SCENARIO --events 1300000`
+We wrote the scenarios `raft/requests` and `wal/rot` for the eight gaps of the first sample. With each gap planted alone, `cargo xtask fuzz SCENARIO --events 1300000`
 catches **seven of these eight**, and misses the changed `^` in `shape_check`. That score is tuned, unlike that of the whole sample.
 ";
 
-/// Returns the page for the documents of the chosen mutants and of the sample. The first also has the suites that this run did not measure.
-pub(super) fn render(rows: &str, sample: &str) -> String {
-    let mut suites = String::new();
-    let (mut all_held_out, mut all_others) = (Score::default(), Score::default());
-    for (suite, totals) in markdown::suites(rows) {
-        suites += &format!("| [`{suite}`](../../{}#{suite}) ", markdown::PATH);
-        if let Some(Totals { commit, held_out, others }) = totals {
-            suites += &format!("| {} | {held_out} | {others} | {commit} |\n", held_out + others);
-            (all_held_out, all_others) = (all_held_out + held_out, all_others + others);
-        } else {
-            suites += "| - | - | - | not measured |\n";
-        }
+/// Returns the page for the documents of the chosen mutants and of the samples. They also have the results of earlier runs.
+pub(super) fn render(rules: &Rules, results: &str, samples: &str) -> String {
+    let mut text = HEADING.to_owned();
+    for [name, score, commit] in sample::totals(samples) {
+        let (name, score) = (name.to_lowercase(), score.replace("of the", "of"));
+        text += &format!("| [random {name}](#random-changes) | **{score}**, at commit {commit} | none |\n");
     }
-    let all = all_held_out + all_others;
-    let random = sample::totals(sample).map_or("not measured".to_owned(), |(score, commit)| {
-        format!("**{}**, at commit {commit}", score.replace("of the", "of"))
-    });
-    format!(
-        "{HEADING}| [random changes](#random-changes) | {random} | none |\n\
-         | [chosen mutants](#chosen-mutants) | **{all}** | a model chose them, and we tuned for two thirds |\n\n\
-         {CHOSEN}{suites}| all | | {all_held_out} | {all_others} | |\n\n{RANDOM_CHANGES}"
-    )
+    let ([all, held_out, others], quick) = (scores(results), rules.score(results));
+    text += &format!(
+        "| [chosen mutants](#chosen-mutants) | **{all}** | a model chose them, and we tuned for two thirds |\n\
+         | [one of these for each safety rule](#safety-rules) | **{quick}** in the default campaign | the same |\n\n\
+         {RULES}\n{CHOSEN}"
+    );
+    for (suite, section) in markdown::suites(results) {
+        let [all, held_out, others] = scores(section);
+        text += &format!("| [`{suite}`](../../{}#{suite}) | {all} | {held_out} | {others} |\n", markdown::PATH);
+    }
+    text + &format!("| all | | {held_out} | {others} |\n\n{RANDOM_CHANGES}")
+}
+
+/// Returns the scores of all mutants in a part of the results, of the held-out ones, and of the others.
+fn scores(text: &str) -> [Score; 3] {
+    [None, Some(true), Some(false)].map(|wanted| {
+        let rows = markdown::rows(text).filter(|row| wanted.is_none_or(|wanted| row.is_held_out == wanted));
+        rows.filter_map(|row| row.is_found()).collect()
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::mutants::rules::tests::committed;
 
     #[test]
     fn page_has_the_totals_of_the_committed_results() {
-        let rows = include_str!("../../../tests/mutants/RESULTS.md");
-        let sample = include_str!("../../../tests/mutants/SAMPLE.md");
-        assert_eq!(render(rows, sample), include_str!("../../../docs/results/mutants.md"));
+        let results = include_str!("../../../tests/mutants/RESULTS.md");
+        let samples = include_str!("../../../tests/mutants/SAMPLE.md");
+        assert_eq!(render(&committed(), results, samples), include_str!("../../../docs/results/mutants.md"));
     }
 
     #[test]
     fn missing_results_add_nothing() {
-        let text = render("\n## wal\n\nThe bugs in `tests/mutants/wal` have no results here.\n", "");
-        assert!(text.contains("#wal) | - | - | - | not measured |\n| all | | 0 of 0 | 0 of 0 | |\n\n"), "{text}");
-        assert!(text.contains("(#random-changes) | not measured |"), "{text}");
+        let text = render(&Rules::default(), "\n## wal\n\n", "");
+        assert!(text.contains("#wal) | 0 of 0 | 0 of 0 | 0 of 0 |\n| all | | 0 of 0 | 0 of 0 |\n\n"), "{text}");
+        assert!(!text.contains("(#random-changes)"), "{text}");
     }
 }

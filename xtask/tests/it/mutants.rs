@@ -18,6 +18,24 @@ fn mutants_of_this_repository_match_the_sources_and_name_existing_properties() {
     assert!(!ids.is_empty(), "the repository has mutants");
 }
 
+/// A new checker states a new rule, which belongs in `tests/rules.toml`.
+#[test]
+fn each_safety_property_of_raft_and_ring_is_listed_by_the_mutant_of_a_rule() {
+    const NO_SAFETY: [&str; 6] =
+        ["liveness", "steady_elections", "at_rest", "final_reads", "declared_limits", "backtracking"];
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this package is in the repository");
+    let scenarios = scenarios::registry();
+    let catalogue = Catalogue::read(root, &scenarios).expect("all mutants are valid");
+    let name = |signature: &String| signature.rsplit("::").next().unwrap_or_default().to_owned();
+    let listed: Vec<String> = catalogue.mutants_of_rules().flat_map(|mutant| &mutant.properties).map(name).collect();
+    for wanted in ["raft", "raft/partial", "raft/members", "kv", "kv/leases", "ring"] {
+        let scenario = scenarios.iter().find(|scenario| scenario.name() == wanted).expect("a scenario");
+        for property in scenario.signatures().iter().map(name) {
+            assert!(listed.contains(&property) || NO_SAFETY.contains(&property.as_str()), "{property} in {wanted}");
+        }
+    }
+}
+
 #[test]
 fn detected_mutant_is_measured_again_only_after_a_change() {
     let desk = desk("mutants_found");
@@ -80,7 +98,7 @@ fn mutant_without_the_expected_violation_is_missed() {
     ] {
         assert!(ended.stdout.contains(row), "{row} is not in: {}", ended.stdout);
     }
-    assert!(desk.read("tests/mutants/RESULTS.md").contains(" Not run: 1. Its row gives the reason.\n"));
+    assert!(desk.read("tests/mutants/RESULTS.md").contains("| impossible: no eyes |"));
     assert_eq!(xtask(&desk, &["mutants", "P01", "P04"]).exit, Some(0), "an impossible mutant is not missed");
 
     let before = runs(&desk).len();
@@ -93,25 +111,32 @@ fn mutant_without_the_expected_violation_is_missed() {
 }
 
 #[test]
-fn run_of_one_suite_keeps_the_sections_of_the_others() {
+fn run_of_some_mutants_keeps_the_rows_of_the_others() {
     let desk = desk("mutants_suites");
     desk.write("tests/mutants/raft/P01.toml", &mutant("raft::vote_once"));
     desk.write("tests/mutants/ring/M01.toml", &mutant("ring::agreement"));
-    let earlier = "\n## ring\n\nMeasured at commit c0ffee1. Held out: 1 of 2 are found. Others: 3 of 4 are found.\n";
-    desk.write("tests/mutants/RESULTS.md", earlier);
+    let kept = "\n| M01 | It shows. | - | **missed: 5 silent** | - | - | - | - | a primer | c0ffee1 |\n";
+    let earlier = format!("\n## ring\n{kept}");
+    desk.write("tests/mutants/RESULTS.md", &earlier);
+    desk.write(
+        "tests/rules.toml",
+        "[[subject]]\nname = 'Votes'\nrules = [{ mutant = 'P01', source = '§1', rule = 'Once.' }]",
+    );
     for arguments in [&["mutants", "raft/*"][..], &["mutants", "raft/*", "control", "--events", "90"]] {
         assert_eq!(xtask(&desk, arguments).exit, Some(0));
-        assert_eq!(desk.read("tests/mutants/RESULTS.md"), earlier, "a section needs the control and the usual limit");
+        assert_eq!(desk.read("tests/mutants/RESULTS.md"), earlier, "a row needs the control and the usual limit");
     }
     assert_eq!(xtask(&desk, &["mutants", "raft/*", "control"]).exit, Some(0));
     let document = desk.read("tests/mutants/RESULTS.md");
-    assert!(document.contains("\n| P01 | It shows. |") && document.ends_with(earlier), "{document}");
+    assert!(document.contains("\n| P01 | It shows. |") && document.contains(kept), "{document}");
+    assert!(desk.read("tests/mutants/RULES.md").ends_with("| Once. | §1 | P01 | `raft::vote_once` | 6 | 60 |\n"));
     let summary = desk.read("docs/results/mutants.md");
     for expected in [
         "#raft) | 1 of 1 | 0 of 0 | 1 of 1 |",
-        "#ring) | 4 of 6 | 1 of 2 | 3 of 4 | c0ffee1 |",
-        "(#chosen-mutants) | **5 of 7** |",
-        "| all | | 1 of 2 | 4 of 5 |",
+        "#ring) | 0 of 1 | 0 of 0 | 0 of 1 |",
+        "(#chosen-mutants) | **1 of 2** |",
+        "(#safety-rules) | **1 of 1** ",
+        "| all | | 0 of 0 | 1 of 2 |",
     ] {
         assert!(summary.contains(expected), "{expected} is not in: {summary}");
     }
@@ -143,7 +168,8 @@ fn compiler_error_of_a_mutant_is_reported_and_the_others_are_measured() {
     assert!(ended.stderr.contains("sim: P01: the mutant does not compile\n"), "{}", ended.stderr);
     assert!(ended.stderr.contains("mismatched types"), "{}", ended.stderr);
     assert!(ended.stdout.contains("P02  found ") && !ended.stdout.contains("P01"), "{}", ended.stdout);
-    assert!(!desk.path.join("tests/mutants/RESULTS.md").exists(), "a section needs all results of its suite");
+    let document = desk.read("tests/mutants/RESULTS.md");
+    assert!(document.contains("\n| P02 |") && !document.contains("\n| P01 |"), "{document}");
 }
 
 #[test]
@@ -222,6 +248,10 @@ fn sample_reports_the_verdict_of_each_change() {
     assert!(desk.read("docs/results/mutants.md").contains("(#random-changes) | **2 of 4**, at commit "));
     let again = xtask(&desk, &["mutants", "--sample", "list.json"]);
     assert_eq!((again.exit, again.stderr.as_str()), (Some(1), ""), "nothing is measured again");
+    xtask(&desk, &["mutants", "--sample", "list.json", "--skip", "3", "--changes", "9"]);
+    let both = desk.read("tests/mutants/SAMPLE.md");
+    let added = both.strip_prefix(&document).expect("the first sample stays");
+    assert!(added.starts_with("\n## Changes 4 to 5\n\n2 of 2 changes ran"), "{added}");
 
     desk.write("list.json", &json!([change(1, 99, "")]).to_string());
     assert_refused(&xtask(&desk, &["mutants", "--sample", "list.json"]), "the list does not match the sources");

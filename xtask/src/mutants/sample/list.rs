@@ -1,6 +1,7 @@
 //! The changes that `cargo mutants --list --json` prints, as mutants.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::Path;
 
 use serde::Deserialize;
@@ -8,9 +9,6 @@ use sim::content_hash;
 
 use super::super::mutant::{Edit, Mutant};
 use super::super::sources::Sources;
-
-/// The number of changes in a sample.
-const SIZE: usize = 100;
 
 /// The scenarios that run the code of each package.
 const SCENARIOS: [(&str, &[&str]); 3] = [
@@ -57,12 +55,12 @@ struct Position {
     column: usize,
 }
 
-/// Draws a sample from a list, sorted by file. A hash of the name chooses the changes, so most of them stay in the sample
-/// after a commit.
+/// Draws a sample from a list, sorted by file. The sample has the changes with these `ranks` by a hash of the name, so most of them
+/// stay in it after a commit.
 ///
 /// # Errors
 /// Returns one line if the text is not such a list, or does not match the sources.
-pub(in super::super) fn draw(list: &str, sources: &Sources) -> Result<Vec<Mutant>, String> {
+pub(in super::super) fn draw(list: &str, ranks: Range<usize>, sources: &Sources) -> Result<Vec<Mutant>, String> {
     let changes: Vec<Change> = serde_json::from_str(list)
         .map_err(|error| format!("expected the output of `cargo mutants --list --json`: {error}"))?;
     let mut times: BTreeMap<String, usize> = BTreeMap::new();
@@ -78,7 +76,7 @@ pub(in super::super) fn draw(list: &str, sources: &Sources) -> Result<Vec<Mutant
         mutants.push(change.mutant(name, sources)?);
     }
     mutants.sort_by_cached_key(|mutant| content_hash(&mutant.breaks));
-    mutants.truncate(SIZE);
+    let mut mutants: Vec<Mutant> = mutants.into_iter().take(ranks.end).skip(ranks.start).collect();
     mutants.sort_by(|one, other| one.breaks.cmp(&other.breaks));
     Ok(mutants)
 }

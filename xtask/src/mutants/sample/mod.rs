@@ -12,7 +12,7 @@ mod list;
 mod outcome;
 mod review;
 
-pub(super) use self::document::{PATH, render, totals};
+pub(super) use self::document::{PATH, render, totals, update};
 pub(super) use self::list::draw;
 pub(super) use self::outcome::{Outcome, Tried};
 pub(super) use self::review::Reviews;

@@ -24,6 +24,8 @@ pub(super) struct Review {
     change: String,
     pub(super) verdict: Verdict,
     pub(super) reason: String,
+    /// A test that fails with the change.
+    pub(super) guard: Option<String>,
 }
 
 /// The effect of a survivor.
@@ -53,9 +55,9 @@ impl Reviews {
         }
     }
 
-    /// Whether campaigns need not find this change.
+    /// Whether this change needs no further test.
     pub(in super::super) fn excuse(&self, change: &str) -> bool {
-        self.of(change).is_some_and(|review| review.verdict != Verdict::Gap)
+        self.of(change).is_some_and(|review| review.verdict != Verdict::Gap || review.guard.is_some())
     }
 
     /// Returns the review of a change.
