@@ -85,6 +85,9 @@ pub fn bursts() -> BoxedBuilder<Node, Client> {
             "raft with group commit: a leader collects proposals while its disk is busy, and passes them as one input",
         )
         .knob_octaves("burst_max", 2..=64)
+        // With frequent snapshots, one can end within the uncommitted burst of a deposed leader, or arrive after later entries.
+        .knob_octaves("compact_every", 2..=2_048)
+        .knob_octaves("trailing_entries", 0..=32)
         .goals(&["burst", "burst_refused"])
 }
 
