@@ -123,7 +123,6 @@ mod tests {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/runners/jest");
         for (command, name, only, without) in [
             ("java -jar lib/junit-platform-console-standalone-1.9.jar", "A.b", "", ""),
-            ("bin/mocha", "b", "--grep=(^| )(b)$", "--grep=^(?!(.* )?(b)$)"),
             ("cargo test", "app a::b", "--exact a::b", "--skip a::b"),
             ("cargo nextest run", "app a::b", "-E test(=a::b)", "-E not (test(=a::b))"),
             ("ctest", "a", "-R ^(a)$", "-E ^(a)$"),

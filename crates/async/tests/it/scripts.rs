@@ -142,7 +142,7 @@ fn client_finds_a_lost_write_and_its_case_replays() {
     let [broken, fixed] = [("broken", Flaw::NeverSyncs), ("fixed", Flaw::None)]
         .map(|(name, flaw)| counter(name, flaw).client_script(counts_across_restart).build());
     let report = fails(&broken, "sim::panic", Some(&fixed));
-    assert_has(&report, &["the count is lost", "script: at ", "s cut off n1 · at ", "s crash n1"]);
+    assert_has(&report, &["the count is lost", "script: at ", "s cut off n1 until ", "s crash n1"]);
 }
 
 #[test]

@@ -64,7 +64,7 @@ fn no_stall_exceeds_the_limit() {
 
 #[test]
 fn delay_aims_at_the_timer_of_another_thread() {
-    project().run(&format!("{TEST} --seeds 8 -- ./flaky waits_long")).shows(1, " waited 79");
+    project().run(&format!("{TEST} --seeds 40 -- ./flaky waits_long")).shows(1, " waited 70");
 }
 
 #[test]

@@ -63,7 +63,7 @@ static int waits(int time_ms) {
 }
 
 static int waits_briefly(void) { return waits(FIXED ? -1 : 50); }
-static int waits_long(void) { return waits(790); }
+static int waits_long(void) { return waits(700); }
 static int waits_a_second(void) { return waits(1000); }
 
 static int reads_once(void) {

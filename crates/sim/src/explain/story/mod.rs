@@ -786,7 +786,7 @@ sim: events that led to the failure; `>` marks the evidence, `->` a message sent
 sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
      0.001s  *         item 1: at 0.001s cut off it
      0.004s  n4        crashes: 1 unsynced write kept  (item 3: at 0.004s crash it)
->    0.007s  *         heal of [n1, n2]; other nodes stay as they are
+>    0.007s  *         heal: the faults end for [n1, n2]; other nodes stay as they are
      0.008s  c1        invokes #1 read; not answered
      0.009s  n1 -> n2  who serves?, arrives 0.010s
      0.010s  n2        serves nobody
