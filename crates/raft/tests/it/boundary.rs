@@ -175,6 +175,14 @@ fn every_state_with_different_behaviour_has_its_own_digest() {
     assert_eq!(values.len(), digests.len(), "{digests:x?}");
 }
 
+/// The stranger can be a member by an entry that the old leader lacks. Only its replies would be unfounded.
+#[test]
+fn a_leader_follows_a_stranger_that_leads_a_later_term() {
+    let mut leader = Driver::leader(3, recovered(3, &[1])).0;
+    let answer = leader.receive(9, 5, append(position(1, 1), &[], 0));
+    assert_eq!((answer.reply().0, leader.raft.leader()), (&accepted(1), Some(NodeId(9))));
+}
+
 #[test]
 fn the_order_of_voters_in_the_settings_has_no_effect() {
     let mut reversed = config(1, 5);
