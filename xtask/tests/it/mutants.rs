@@ -169,7 +169,7 @@ fn compiler_error_of_a_mutant_is_reported_and_the_others_are_measured() {
     assert!(ended.stderr.contains("mismatched types"), "{}", ended.stderr);
     assert!(ended.stdout.contains("P02  found ") && !ended.stdout.contains("P01"), "{}", ended.stdout);
     let document = desk.read("tests/mutants/RESULTS.md");
-    assert!(document.contains("\n| P02 |") && !document.contains("\n| P01 |"), "{document}");
+    assert!(document.contains("\n| P02 ") && !document.contains("\n| P01 "), "{document}");
 }
 
 #[test]
