@@ -14,7 +14,7 @@ const HEADING: &str = "\
 `cargo xtask mutants` writes this file. Do not edit it.
 
 A *mutant* is a bug that the command plants in a copy of our own systems. No score predicts how many bugs Squall finds in another system.
-The figures are counts, so they do not depend on the machine.
+The results are counts, so they do not depend on the machine.
 
 | mutants | campaigns find | bias |
 |---|--:|---|
@@ -28,7 +28,10 @@ Each rule has one of the chosen mutants, and the median seeds until a campaign f
 or if no rule's mutant lists one of the safety properties.
 
 `cargo xtask fuzz` divides 30 s among 17 scenarios, and keeps a third for runs with denser faults. On two cores, the seeds of one scenario get 2.35 CPU seconds.
-A mutant counts as found by this *default campaign* if its median is at most 1.3 million events.
+A mutant counts as found by this *default campaign* if its median is at most 1.3 million events. On the Xeon of [our benchmarks](performance.md), these take
+0.9 to 2.3 CPU seconds in the scenarios of `raft`, `kv` and `ring`, and 3.4 in `store`. A single campaign can miss a mutant near that limit.
+
+The mutants K17 and P107 need more. With `--events 100000000`, each base finds them, the slowest after 64 million events and 2.5 CPU minutes.
 
 No scenario has the following guarantees of `ring`, so only its own tests check them: the plans for replicas, the positions that
 [the scheme V1](../systems/ring-v1.md) specifies, and different digests for different rings.
@@ -74,6 +77,8 @@ Not each surviving change is a bug. [The results](../../tests/mutants/SAMPLE.md)
 
 We wrote the scenarios `raft/requests` and `wal/rot` for the eight gaps of the first sample. With each gap planted alone, `cargo xtask fuzz SCENARIO --events 1300000`
 catches **seven of these eight**, and misses the changed `^` in `shape_check`. That score is tuned, unlike that of the whole sample.
+
+Each survivor of the second sample fails a test of its core, which its review names. We wrote one of these tests for its survivor, and changed no scenario for them.
 ";
 
 /// Returns the page for the documents of the chosen mutants and of the samples. They also have the results of earlier runs.

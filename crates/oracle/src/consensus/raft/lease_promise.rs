@@ -8,8 +8,8 @@ use sim::{Case, Checker, Fact, Flaw, Judgement, NodeId, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// The rule that ensures `lease_exclusive`. A node that confirms a leader promises to support no candidate of a later term for some
-/// time, unless a leader has nominated this candidate. A restart does not end the promise. A lease lasts only while a quorum is bound.
+/// The rule that ensures `lease_exclusive`. A node that confirms a leader promises to support no other node in a later term for some
+/// time, unless a leader has nominated that node. A restart does not end the promise. A lease lasts only while a quorum is bound.
 ///
 /// A broken promise does harm only if it decides an election before the lease ends. This checker finds the bug without an election.
 ///
@@ -69,7 +69,9 @@ impl LeasePromise {
     fn judge_support(&self, what: &str, term: u64, candidate: NodeId, here: Witness) -> Judgement {
         let last = self.promises.get(here.node).and_then(Option::as_ref);
         let Some(promise) = last.filter(|promise| promise.term < term) else { return Judgement::Irrelevant };
-        let is_free = !self.binds(promise, here) || self.nominated.contains(&(term, candidate));
+        // A leader that stands again has given up its lease.
+        let is_allowed = candidate == promise.leader || self.nominated.contains(&(term, candidate));
+        let is_free = is_allowed || !self.binds(promise, here);
         Judgement::holds_if(is_free, || Flaw {
             explanation: format!(
                 "{} gives {candidate} its {what} for term {term}, but it confirmed {} at {}, whose lease relies on no such {what} before {}",
@@ -121,7 +123,8 @@ mod tests {
     }
 
     #[test]
-    fn only_the_nominated_candidate_may_get_an_early_vote() {
+    fn only_the_leader_and_its_nominee_may_get_an_early_vote() {
+        accepts(checker(), "n2 confirms 1 n1\nn2 casts 2 n1");
         accepts(checker(), "n2 confirms 1 n1\nn1 nominates 2 n3\nn2 casts 2 n3");
         let flaw = "n2 gives n2 its vote for term 2, but it confirmed n1 at 0.001s, whose lease relies on no such vote before 0.005s";
         refuses(checker(), "n2 confirms 1 n1\nn1 nominates 2 n3\nn2 casts 2 n2", flaw);
