@@ -28,10 +28,10 @@ Each rule has one of the chosen mutants, and the median seeds until a campaign f
 or if no rule's mutant lists one of the safety properties.
 
 `cargo xtask fuzz` divides 30 s among 17 scenarios, and keeps a third for runs with denser faults. On two cores, the seeds of one scenario get 2.35 CPU seconds.
-A mutant counts as found by this *default campaign* if its median is at most 1.3 million events. On the Xeon of [our benchmarks](performance.md), these take
-0.9 to 2.3 CPU seconds in the scenarios of `raft`, `kv` and `ring`, and 3.4 in `store`. A single campaign can miss a mutant near that limit.
+A mutant counts as found by this *default campaign* if its median is at most 1.3 million events. On an AMD EPYC, `cargo xtask fuzz SCENARIO --events 1300000 --jobs 1` takes
+0.9 to 2.3 CPU seconds in the scenarios of `raft`, `kv` and `ring`, and 3.4 in `store`. The bases differ widely, so a single campaign can miss such a mutant.
 
-The mutants K17 and P107 need more. With `--events 100000000`, each base finds them, the slowest after 64 million events and 2.5 CPU minutes.
+The mutants K15, K17 and P107 need more. With `--events 100000000`, each base finds them, the slowest after 64 million events and 2.5 CPU minutes.
 
 No scenario has the following guarantees of `ring`, so only its own tests check them: the plans for replicas, the positions that
 [the scheme V1](../systems/ring-v1.md) specifies, and different digests for different rings.
