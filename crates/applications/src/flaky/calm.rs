@@ -1,5 +1,6 @@
 //! The run without delays, from which a campaign learns the tests.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use campaign::{CalmFailure, CalmTests, Scenario, TEST_FAILED, TestChoice, TestId, first_run};
@@ -19,6 +20,16 @@ const SET_ASIDE_MAX: usize = 8;
 
 /// A list with more bytes may not fit into one argument.
 const LIST_BYTES_MAX: usize = 64 << 10;
+
+/// The cost of a test is its system calls, and so many more for the work of the runner.
+const CALLS_PER_TEST: u64 = 1_000;
+
+/// To leave out less saves little, because the runner must start anyway.
+const SAVED_CALLS_MIN: u64 = 20 * CALLS_PER_TEST;
+
+/// A test above this cost, and above this part of its suite's, would take the time of many others. Only whole seeds run it.
+const HEAVY_CALLS: u64 = 20 * CALLS_PER_TEST;
+const HEAVY_SHARE: u64 = 20;
 
 /// Why no seed could test anything.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -160,10 +171,20 @@ fn choice(calm: &TestRecord, suspects: &Suspects) -> TestChoice {
     let (units, can_order) = (calm.units(|_| true), calm.obedience == Obedience::Plugin);
     let changed = suspects.changed_among(&units);
     let is_partial = calm.is_partial || !changed.is_empty();
+    let mut costs = BTreeMap::<&str, u64>::new();
+    for (name, calls) in calm.periods.iter().zip(&calm.calls) {
+        name.iter().for_each(|name| *costs.entry(calm.unit_of(name)).or_insert(CALLS_PER_TEST) += calls);
+    }
+    let cost_of = |tests: &[String]| tests.iter().map(|name| costs[name.as_str()]).sum::<u64>();
+    let cost_of_all = cost_of(&units);
     // Each suspect deserves each seed.
     let mut active = calm.units(|period| !is_partial && calm.active.contains(&period));
+    active.retain(|name| costs[name.as_str()] <= HEAVY_CALLS.max(cost_of_all / HEAVY_SHARE));
     if !can_order && active.iter().map(String::len).sum::<usize>() > LIST_BYTES_MAX {
         active.clear();
     }
-    TestChoice { all: if changed.is_empty() { units } else { changed }, active, is_partial, can_order }
+    let cost_of_active = cost_of(&active);
+    let is_worth_it = !active.is_empty() && cost_of_all - cost_of_active >= SAVED_CALLS_MIN;
+    let active_per_all = if is_worth_it { cost_of_all / cost_of_active } else { 0 };
+    TestChoice { all: if changed.is_empty() { units } else { changed }, active, active_per_all, is_partial, can_order }
 }

@@ -24,6 +24,8 @@ pub(super) type SharedRecord = Shared<TestRecord>;
 pub(super) struct TestRecord {
     /// For each period that has ended, the name of the test that has ended it.
     pub(super) periods: Vec<Option<String>>,
+    /// The system calls of each period.
+    pub(super) calls: Vec<u64>,
     /// The periods in which a thread has waited, or has woken or started another one.
     pub(super) active: BTreeSet<usize>,
     pub(super) obedience: Obedience,

@@ -59,6 +59,7 @@ pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<
         stage,
         reader: OutputReader::default(),
         has_names: false,
+        calls: 0,
         period: 0,
         since: Time::ZERO,
         deadline: None,
@@ -85,6 +86,8 @@ struct TestSupervisor {
     /// Whether the runner has named a test. Its dots then repeat the results.
     has_names: bool,
     is_plan_due: bool,
+    /// The system calls since the last result, or since the start of the runner.
+    calls: u64,
     /// The period of the present plan, and its beginning.
     period: usize,
     since: Time,
@@ -94,12 +97,14 @@ struct TestSupervisor {
 impl TestSupervisor {
     fn leave_start(&mut self, record: &mut TestRecord) {
         record.has_left_start = true;
+        self.calls = if self.stage == Stage::Starting { 0 } else { self.calls };
         self.is_plan_due |= self.stage == Stage::Starting;
     }
 
     fn end_period(&mut self, name: Option<String>, record: &mut TestRecord, now: Time) {
         record.longest = record.longest.max(now - std::mem::replace(&mut self.since, now));
         record.periods.push(name);
+        record.calls.push(std::mem::take(&mut self.calls));
         record.running = None;
         self.is_plan_due = true;
     }
@@ -193,6 +198,10 @@ impl Supervisor for TestSupervisor {
 
     fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
         lines.iter().for_each(|line| known::hear(line, io));
+    }
+
+    fn on_calls(&mut self, calls: u32) {
+        self.calls += u64::from(calls);
     }
 
     fn on_output(&mut self, output: &Output, io: &Io<'_, Vocabulary>) {

@@ -8,11 +8,8 @@ const BACKWARDS: u64 = u32::MAX as u64;
 /// The index of that seed in a campaign.
 const INDEX_OF_BACKWARDS: u64 = 1;
 
-/// To leave out fewer tests saves little, because the runner must start anyway.
-const LEFT_OUT_MIN: usize = 20;
-
 /// However few tests are active, one of so many seeds runs the whole suite.
-const SEEDS_PER_WHOLE_MAX: usize = 256;
+const SEEDS_PER_WHOLE_MAX: u64 = 256;
 
 /// A shuffled suite has no delays and needs a boot of its own, so it is this much rarer than a whole one.
 const WHOLE_PER_SHUFFLED: u64 = 16;
@@ -22,8 +19,10 @@ const WHOLE_PER_SHUFFLED: u64 = 16;
 pub struct TestChoice {
     /// In the order of the run without delays.
     pub all: Vec<String>,
-    /// Those that have waited, or have woken or started a thread or a process. A delay seldom matters to the others.
+    /// Those that have waited, or have woken or started a thread or a process. A delay seldom matters to the others. The few most costly ones are left out too.
     pub active: Vec<String>,
+    /// How many runs of those cost as much as one of all tests.
+    pub active_per_all: u64,
     /// Whether the command has further tests, which no seed runs.
     pub is_partial: bool,
     /// Whether the runner keeps to the order of a list.
@@ -40,18 +39,16 @@ impl TestChoice {
     /// Lists the tests of a fresh case. The whole suite gets about a third of the time.
     pub(crate) fn apply(&self, case: &mut Case) {
         let (seed, mode) = (case.seed.0, &mut case.mode);
-        let has_few =
-            !self.active.is_empty() && self.active.len() + self.active.len().max(LEFT_OUT_MIN) <= self.all.len();
         let seeds_per_whole =
-            if has_few { (2 * self.all.len() / self.active.len()).min(SEEDS_PER_WHOLE_MAX) } else { 1 };
+            if self.active_per_all >= 2 { (2 * self.active_per_all).min(SEEDS_PER_WHOLE_MAX) } else { 1 };
         let one_in = |seeds: u64| mix(seed, 0).is_multiple_of(seeds);
         let is_backwards = seed >> u32::BITS == BACKWARDS;
-        if self.has_orders() && (is_backwards || one_in(seeds_per_whole as u64 * WHOLE_PER_SHUFFLED)) {
+        if self.has_orders() && (is_backwards || one_in(seeds_per_whole * WHOLE_PER_SHUFFLED)) {
             let mut order = Vec::from_iter(self.all.iter().zip(1..));
             order.sort_by_key(|(_, number)| if is_backwards { !number } else { mix(seed, *number) });
             mode.tests = Some(order.into_iter().map(|(name, _)| name.clone()).collect());
             mode.delays = Some(Vec::new());
-        } else if !one_in(seeds_per_whole as u64) {
+        } else if !one_in(seeds_per_whole) {
             mode.tests = Some(self.active.clone());
         } else if self.is_partial {
             mode.tests = Some(self.all.clone());
@@ -71,7 +68,13 @@ mod tests {
 
     fn choice(all: usize, active: usize) -> TestChoice {
         let names = |count: usize| Vec::from_iter((0..count).map(|number| number.to_string()));
-        TestChoice { all: names(all), active: names(active), is_partial: false, can_order: true }
+        TestChoice {
+            all: names(all),
+            active: names(active),
+            active_per_all: all.checked_div(active).unwrap_or(0) as u64,
+            is_partial: false,
+            can_order: true,
+        }
     }
 
     fn tests_of(choice: &TestChoice, index: u64) -> Option<Vec<String>> {

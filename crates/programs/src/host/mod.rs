@@ -531,6 +531,7 @@ impl Hosted {
         }
         if let Some(supervision) = &mut self.supervision {
             supervision.on_spin(pause.spins_in, io);
+            supervision.supervisor.on_calls(pause.calls);
         }
         if let Some(struck) = pause.struck {
             choices::count(struck, io);

@@ -83,6 +83,9 @@ pub trait Supervisor: Send + Sync {
     /// Learns that a process has reported `setup_complete`.
     fn on_setup(&mut self, _: &Io<'_, Vocabulary>) {}
 
+    /// Takes the number of system calls in a step, before its outputs.
+    fn on_calls(&mut self, _: u32) {}
+
     /// Sees each output of the program, before the engine carries it out.
     fn on_output(&mut self, _: &Output, _: &Io<'_, Vocabulary>) {}
 

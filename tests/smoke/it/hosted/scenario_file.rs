@@ -12,7 +12,11 @@ fn a_lost_write_shrinks_to_one_crash_and_its_printed_commands_work() {
     let replay = found.after("replay:");
     let replayed = folder.run(replay);
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
-    assert!(["other versions", "learns of a change"].iter().all(|it| !replayed.text.contains(it)), "{}", replayed.text);
+    assert!(
+        ["other versions", "sees a change from the last such message"].iter().all(|it| !replayed.text.contains(it)),
+        "{}",
+        replayed.text
+    );
     folder.run(&format!("{} --no-open", replayed.after("view:"))).shows(0, ".html");
 
     // The next campaign runs the stored case as a regression test.

@@ -105,7 +105,7 @@ impl Changes {
         };
         let mut texts: Vec<String> = fields.iter().copied().take(FIELDS_MAX).map(text).collect();
         texts.extend((fields.len() > FIELDS_MAX).then(|| format!("{} more", fields.len() - FIELDS_MAX)));
-        let verb = if self.messages.is_some() { "learns of a change:" } else { "changes" };
+        let verb = if self.messages.is_some() { "sees a change from the last such message:" } else { "changes" };
         Some(format!("{verb} {}", texts.join("; ")))
     }
 
@@ -165,7 +165,10 @@ mod tests {
             changes.observe(&Record { event, time, node: Some(node), causes: None, what, digest, segment: None });
         }
         assert_eq!([2, 3].map(|event| changes.describe(event, node)), [None, None]);
-        assert_eq!(changes.describe(4, node).as_deref(), Some("learns of a change: epoch: 1 -> 4"));
+        assert_eq!(
+            changes.describe(4, node).as_deref(),
+            Some("sees a change from the last such message: epoch: 1 -> 4")
+        );
     }
 
     #[test]
@@ -176,6 +179,9 @@ mod tests {
         changes.compare(&opaque(1), &opaque(2), (1, node));
         assert!(changes.is_empty());
         changes.compare("Heartbeat { epoch: 1 }", "Heartbeat { epoch: 2 }", (2, node));
-        assert_eq!(changes.describe(2, node).as_deref(), Some("learns of a change: epoch: 1 -> 2"));
+        assert_eq!(
+            changes.describe(2, node).as_deref(),
+            Some("sees a change from the last such message: epoch: 1 -> 2")
+        );
     }
 }

@@ -127,12 +127,11 @@ impl<'a> Detail<'a> {
         let chosen: Vec<u64> = chosen.into_iter().collect();
         let step = |ordinal: &u64| (self.events.record(*ordinal).event, self.events.record(*ordinal).node);
         let mut lines = story.lines.clone();
-        for records in chosen.chunk_by(|one, next| step(one) == step(next)) {
-            self.add_step(records, &mut lines);
-        }
-        lines.sort_by_key(|line| (line.record, line.part == Part::Evidence));
+        let steps = chosen.chunk_by(|one, next| step(one) == step(next));
+        let mut left_out: usize = steps.map(|records| self.add_step(records, &mut lines)).sum();
+        lines.sort_by_cached_key(|line| (self.place(line.record), line.record, line.part == Part::Evidence));
         lines.dedup_by(|next, line| self.join(line, next));
-        let (mut shown, mut left_out) = (Vec::<StoryLine>::new(), 0);
+        let mut shown: Vec<StoryLine> = Vec::new();
         for (index, line) in lines.iter().enumerate() {
             let is_first = index == 0 || lines[index - 1].record != line.record;
             let remark = remarks.get(&line.record).filter(|_| is_first);
@@ -152,14 +151,30 @@ impl<'a> Detail<'a> {
         Story { lines: shown, left_out }
     }
 
-    /// Adds a line for each of some records of one step, unless the story has it.
-    fn add_step(&self, records: &[u64], lines: &mut Vec<StoryLine>) {
+    /// Returns the position of a record in a story. If a process dies within a step, the rest of its facts follow its death in the run,
+    /// but have been true before it.
+    fn place(&self, ordinal: u64) -> (u64, bool) {
+        let Some(fact) = self.events.get(ordinal).filter(|record| record.fact().is_some()) else {
+            return (ordinal, true);
+        };
+        let earlier = self.events.of(fact.event).filter(|(at, record)| *at < ordinal && record.node == fact.node);
+        let mut of_life = earlier.filter_map(|(at, record)| match record.what {
+            Event::Process(ProcessEvent::Died(_)) => Some((at, false)),
+            Event::Process(ProcessEvent::Booted { .. }) => Some((ordinal, true)),
+            _ => None,
+        });
+        of_life.next_back().unwrap_or((ordinal, true))
+    }
+
+    /// Adds a line for each of some records of one step, unless the story has it. Returns the number of those that it only counts.
+    fn add_step(&self, records: &[u64], lines: &mut Vec<StoryLine>) -> usize {
         let Record { event, time, .. } = *self.events.record(records[0]);
         let (messages, actions): (Vec<u64>, Vec<u64>) =
             records.iter().partition(|ordinal| Message::of(self.events.record(**ordinal)).is_some());
         let line = |record, text| StoryLine { time, event, record, part: Part::Context, text };
         let known = lines.len();
-        for (ordinal, text) in self.actions(&actions) {
+        let ((actions, other_actions), (messages, other_messages)) = (self.actions(&actions), self.messages(&messages));
+        for (ordinal, text) in actions {
             let is_joined = matches!(
                 self.events.record(ordinal).what,
                 Event::Fact(_) | Event::Invoked { .. } | Event::Responded { .. }
@@ -171,7 +186,7 @@ impl<'a> Detail<'a> {
                 lines.push(line(ordinal, text));
             }
         }
-        for (ordinal, text) in self.messages(&messages) {
+        for (ordinal, text) in messages {
             // The line of a panic only borrows its record.
             let plain = phrase(self.events, ordinal);
             let is_it = |it: &&mut StoryLine| it.record == ordinal && (it.text == plain || it.part == Part::Context);
@@ -180,10 +195,11 @@ impl<'a> Detail<'a> {
                 None => lines.push(line(ordinal, text)),
             }
         }
+        other_actions + other_messages
     }
 
-    /// Describes the actions of a step. The writes to one file are one action.
-    fn actions(&self, records: &[u64]) -> Vec<(u64, Phrase)> {
+    /// Describes the actions of a step. The writes to one file are one action. Also returns the number of omitted ones.
+    fn actions(&self, records: &[u64]) -> (Vec<(u64, Phrase)>, usize) {
         let file = |ordinal: &u64| match self.events.record(*ordinal).what {
             Event::Disk(DiskEvent::Wrote { request, .. }) => Some(request.file),
             _ => None,
@@ -199,12 +215,13 @@ impl<'a> Detail<'a> {
             let fate = fate(self.events, *last).map(|fate| format!(", {fate}")).unwrap_or_default();
             of_node(ordinal, &(describe_actions(self.events, &writes) + &fate))
         };
-        let omitted = omitted.map(|(ordinal, count)| (ordinal, of_node(ordinal, &format!("({count} more actions)"))));
-        firsts.into_iter().map(|ordinal| (ordinal, text(ordinal))).chain(omitted).collect()
+        let gap = omitted.map(|(ordinal, count)| (ordinal, of_node(ordinal, &format!("({count} more actions)"))));
+        let lines = firsts.into_iter().map(|ordinal| (ordinal, text(ordinal))).chain(gap).collect();
+        (lines, omitted.map_or(0, |(_, count)| count))
     }
 
-    /// Returns the lines for the messages of a step. A broadcast has one.
-    fn messages(&self, records: &[u64]) -> Vec<(u64, Phrase)> {
+    /// Returns the lines for the messages of a step. A broadcast has one. Also returns the number of omitted ones.
+    fn messages(&self, records: &[u64]) -> (Vec<(u64, Phrase)>, usize) {
         let undisturbed = |ordinal: &u64| match &self.events.record(*ordinal).what {
             Event::Sent { to, message, struck, is_planned: false, .. } if struck.is_empty() => Some((to, message)),
             _ => None,
@@ -225,14 +242,15 @@ impl<'a> Detail<'a> {
             }
         }
         let mut ordinals: Vec<u64> = lines.iter().map(|(ordinal, _)| *ordinal).collect();
-        if let Some((first, count)) = omit_middle(&mut ordinals) {
+        let omitted = omit_middle(&mut ordinals);
+        if let Some((first, count)) = omitted {
             lines.retain(|(ordinal, _)| ordinals.contains(ordinal));
             lines.push((
                 first,
                 phrase_text(&self.events.wording, self.events.record(first).node, &format!("({count} more messages)")),
             ));
         }
-        lines
+        (lines, omitted.map_or(0, |(_, count)| count))
     }
 
     /// Appends a line to the one before it, if both are short actions of one step. Evidence follows only its input in one line.

@@ -531,6 +531,18 @@ sim: events that led to the failure; `>` marks the evidence, `->` a message sent
         assert_eq!(story.to_string(), expected);
     }
 
+    #[test]
+    fn node_states_no_fact_after_its_death() {
+        let died = Event::Process(ProcessEvent::Died(Death::Machine { kept: 0, dropped: 0, torn: 0 }));
+        let records =
+            [fact(1, 1, 7, "has 7"), record(1, Some(n(1)), died), fact(1, 1, 8, "has 8"), fact(2, 2, 7, "has 7")];
+        let teller = StoryTeller::about(&violation(Class::Safety, 2, &[(1, 1, 7), (2, 2, 7)]));
+        let mut teller = with_inputs(teller.with_each_fault(), &Spec::new("promise"));
+        records.iter().for_each(|record| teller.hear(record));
+        let story = teller.tell().to_string();
+        assert!(story.find("has 8").expect(&story) < story.find("crashes").expect(&story), "{story}");
+    }
+
     /// Everything a node does depends on all messages that it ever received.
     #[test]
     fn message_links_only_to_effects_soon_after_it() {
