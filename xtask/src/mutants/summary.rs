@@ -44,7 +44,7 @@ These mutants are model-chosen, and many imitate published bugs.
 
 - Each mutant runs in five campaigns, with the bases 1 to 5. It counts as *found* if every campaign violates one of its expected
   properties within 20 million events. The totals leave out mutants that no scenario can show.
-- A hash of the id *holds out* a third of the mutants. We tune workloads and checkers only on the others.
+- A hash of the id *holds out* a third of the mutants. We tune workloads and checkers only on the others, except that we knew of the miss of K15 when we wrote `lease_promise`.
 - The *control* runs the sources without a mutant, to detect false alarms. Each scenario runs ten times the median number of seeds of the
   slowest mutant that was measured with it.
 - Each row of the results names its commit.
@@ -91,7 +91,7 @@ pub(super) fn render(rules: &Rules, results: &str, samples: &str) -> String {
     let ([all, held_out, others], quick) = (scores(results), rules.score(results));
     text += &format!(
         "| [chosen mutants](#chosen-mutants) | **{all}** | a model chose them, and we tuned for two thirds |\n\
-         | [one of these for each safety rule](#safety-rules) | **{quick}** in the default campaign | the same |\n\n\
+         | [one of these for each safety rule](#safety-rules) | **{quick}** have a median within the default campaign | the same |\n\n\
          {RULES}\n{CHOSEN}"
     );
     for (suite, section) in markdown::suites(results) {

@@ -31,6 +31,9 @@ const SAVED_CALLS_MIN: u64 = 20 * CALLS_PER_TEST;
 const HEAVY_CALLS: u64 = 20 * CALLS_PER_TEST;
 const HEAVY_SHARE: u64 = 20;
 
+/// Fewer other tests would gain less than that one loses.
+const LIGHT_TESTS_MIN: usize = 20;
+
 /// Why no seed could test anything.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{reason}{}", String::from_iter(.output.iter().map(|line| format!("\n{line}"))))]
@@ -179,7 +182,10 @@ fn choice(calm: &TestRecord, suspects: &Suspects) -> TestChoice {
     let cost_of_all = cost_of(&units);
     // Each suspect deserves each seed.
     let mut active = calm.units(|period| !is_partial && calm.active.contains(&period));
-    active.retain(|name| costs[name.as_str()] <= HEAVY_CALLS.max(cost_of_all / HEAVY_SHARE));
+    let is_light = |name: &String| costs[name.as_str()] <= HEAVY_CALLS.max(cost_of_all / HEAVY_SHARE);
+    if active.iter().filter(|name| is_light(name)).count() >= LIGHT_TESTS_MIN {
+        active.retain(is_light);
+    }
     if !can_order && active.iter().map(String::len).sum::<usize>() > LIST_BYTES_MAX {
         active.clear();
     }

@@ -228,6 +228,19 @@ fn label_from_before_the_last_step_ends_no_wait() {
 }
 
 #[test]
+fn step_of_another_task_hides_no_label_from_a_wait() {
+    async fn story(client: ProgramContext) {
+        let other = async {
+            tokio::time::sleep(Duration::from_millis(3)).await;
+            squall_async::reached("between two polls");
+            client.repair();
+        };
+        tokio::join!(client.wait_for_label(SECOND, "between two polls"), other);
+    }
+    run::seed(program("waits", |_| future::pending::<()>()).nodes(1..=1).client_script(story), 1).assert_passed();
+}
+
+#[test]
 fn mistake_of_a_client_is_one_line_and_no_failure() {
     let idle = |name| program(name, |_| future::pending::<()>()).nodes(1..=1);
     let mistakes = [
@@ -253,6 +266,13 @@ fn mistake_of_a_client_is_one_line_and_no_failure() {
                 client.inject("crash n1");
             }),
             "no fault can follow `heal`",
+        ),
+        (
+            idle("paused").client_script(async |client| {
+                client.inject("pause n1");
+                client.inject("gracefully stop n1");
+            }),
+            "pause n1` is still in force",
         ),
         (idle("alone").script(|sim| sim.wait_for_clients(SECOND)), "this seed has no client to wait for"),
     ];

@@ -213,6 +213,7 @@ impl dyn Shell {
         host.failed_requests = 0;
         host.has_lost_child = false;
         host.script_request = None;
+        host.awaited_labels.clear();
         host.ready_queued = false;
         host.stalled.clear();
         let (withheld, inbox) = (mem::take(&mut host.withheld), mem::take(&mut host.inbox));

@@ -69,7 +69,7 @@ mod verdict;
 mod versions;
 pub(crate) mod warnings;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::mem::ManuallyDrop;
 use std::sync::Arc;
 use std::time::Duration;
@@ -327,6 +327,8 @@ struct Host {
     termination: Option<Termination>,
     /// What the process has asked of a script, until the event that serves it.
     script_request: Option<ScriptRequest>,
+    /// The labels for which it waits, each with the count that they must exceed.
+    awaited_labels: BTreeMap<String, u64>,
     /// Whether it has lost a child, and waits for its restart.
     has_lost_child: bool,
     /// Whether the current pause ends with SIGCONT.

@@ -22,7 +22,7 @@ impl dyn Shell {
         let Some(request) = self.hosts[slot].script_request.take() else { return };
         let incarnation = self.hosts[slot].state.incarnation;
         let answer = match request {
-            ScriptRequest::HasReached(label) => self.has_reached(&label),
+            ScriptRequest::HasReached(label) => self.poll_label(slot, label),
             ScriptRequest::Take { step, place } => match self.take_script_step(&step) {
                 Ok(()) => true,
                 Err(reason) => return self.fail_by_mistake(&place, &reason),

@@ -36,8 +36,17 @@ impl State {
 
     /// Whether a process has reached this label since the last step began. A node that restarts can reach it within that step.
     pub(crate) fn has_reached(&self, label: &str) -> bool {
-        let count = |counts: &[(&str, u64)]| counts.iter().find(|(own, _)| *own == label).map(|(_, count)| *count);
-        count(self.observer.tally.reached.entries()) > count(&self.reached_before_step)
+        count_of(label, self.observer.tally.reached.entries()) > count_of(label, &self.reached_before_step)
+    }
+
+    /// Answers the poll of a client. A step of another client or task between two polls must not hide the label.
+    pub(super) fn poll_label(&mut self, slot: Slot, label: String) -> bool {
+        let (now, before) = (self.observer.tally.reached.entries(), &self.reached_before_step);
+        let (now, before) = (count_of(&label, now), count_of(&label, before));
+        let awaited = &mut self.hosts[slot].awaited_labels;
+        let before = awaited.remove(&label).unwrap_or(before);
+        awaited.extend((now <= before).then_some((label, before)));
+        now > before
     }
 
     /// Returns a line if the run lacks one of these processes.
@@ -93,6 +102,10 @@ impl State {
     fn parse_fault(&self, words: &str) -> Option<Item> {
         Item::parse_from(words, self.now(), self.cluster.context.get_ref().unwrap_or(&Wording::default()))
     }
+}
+
+fn count_of(label: &str, counts: &[(&str, u64)]) -> u64 {
+    counts.iter().find(|(own, _)| *own == label).map_or(0, |(_, count)| *count)
 }
 
 impl dyn Shell {
@@ -170,7 +183,9 @@ impl dyn Shell {
         if isolates && (0..self.hosts.len()).all(|slot| targets.contains(&slot)) {
             return Err("the targets stay connected to each other, and no process is on the other side".into());
         }
-        let is_blocked = |slot: &Slot| is_due && targets.contains(slot) && !self.can_strike(kind, *slot);
+        let is_immune =
+            |slot: Slot| !self.can_strike(kind, slot) || self.would_skip_sigterm(&items[index].action, slot);
+        let is_blocked = |slot: &Slot| is_due && targets.contains(slot) && is_immune(*slot);
         let blocks = |earlier: &usize| {
             self.is_in_force(*earlier)
                 && items[*earlier].kind().map(FaultKind::family) == Some(kind.family())

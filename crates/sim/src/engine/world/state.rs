@@ -499,6 +499,7 @@ impl Host {
             status: None,
             termination: None,
             script_request: None,
+            awaited_labels: BTreeMap::new(),
             has_lost_child: false,
             gets_continue: false,
             has_effects_left: false,
