@@ -49,7 +49,7 @@ const OF_ENGINE: [(&str, &str); 11] = [
     ("test_hung", "a test hangs at times"),
 ];
 
-/// Says what these properties have shown. A user's own have the names that their author has chosen.
+/// Says what these properties have shown. Those without words in the tables above keep their names.
 pub(crate) fn kept(properties: &[&str], is_hosted: bool) -> String {
     let known = OF_PROGRAMS.iter().filter(|(name, ..)| is_hosted && properties.contains(name));
     let mut parts = Vec::from_iter(known.map(|(_, kept, _)| (*kept).to_owned()));

@@ -21,17 +21,18 @@ const SET_ASIDE_MAX: usize = 8;
 /// A list with more bytes may not fit into one argument.
 const LIST_BYTES_MAX: usize = 64 << 10;
 
-/// The cost of a test is its system calls, and so many more for the work of the runner.
+/// The cost of a test is the number of its system calls, plus this overhead of the runner.
 const CALLS_PER_TEST: u64 = 1_000;
 
-/// To leave out less saves little, because the runner must start anyway.
+/// Seeds run a subset only if that saves at least this cost, because the runner must start anyway.
 const SAVED_CALLS_MIN: u64 = 20 * CALLS_PER_TEST;
 
-/// A test above this cost, and above this part of its suite's, would take the time of many others. Only whole seeds run it.
+/// A test is heavy if it costs more than `HEAVY_CALLS`, and more than 1 / `HEAVY_SHARE` of its suite. It would take the time of many
+/// other tests, so only the seeds with the whole suite run it.
 const HEAVY_CALLS: u64 = 20 * CALLS_PER_TEST;
 const HEAVY_SHARE: u64 = 20;
 
-/// Fewer other tests would gain less than that one loses.
+/// Heavy tests are left out only if at least this many active tests remain. Otherwise the heavy ones may be all that can race.
 const LIGHT_TESTS_MIN: usize = 20;
 
 /// Why no seed could test anything.

@@ -103,7 +103,8 @@ impl FlakyJudge {
         Ok(outcome)
     }
 
-    /// A runner with a listener promises the order of a file, so a test may rely on an earlier one that this case leaves out.
+    /// Drops the failures that the case's subset of tests also has without delays. The runners of JavaScript and Java keep to their own
+    /// order, so a test may rely on an earlier one that the subset lacks.
     fn excuse_missing_predecessors(
         &self,
         case: &Case,

@@ -23,7 +23,7 @@ const LAUNCHERS: [&str; 12] =
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Arguments {
     pub(crate) selector: Option<Selector>,
-    /// They load our listener.
+    /// The arguments that load our listener.
     pub(crate) listener: &'static [&'static str],
     /// Whether the program keeps the words before `--` for itself.
     pub(crate) needs_dashes: bool,
@@ -51,7 +51,7 @@ impl Arguments {
         if let Some((selector, selection)) = selector {
             selector(selection, &mut arguments);
         }
-        // They come last, because Jest takes each further word for a reporter.
+        // The listener's arguments come last, because Jest takes each further word for a reporter.
         let setup = setup.args(arguments).args(self.listener.iter().copied());
         let Some(selection) = selection else { return setup };
         let variable = if let Selection::Only(_) = selection { "SQUALL_TESTS" } else { "SQUALL_SKIPPED" };

@@ -79,7 +79,7 @@ pub(super) const MOCHA: RunnerFormat = RunnerFormat {
 
 /// Returns a pattern for the whole title of each test, in which a space follows each group. A JUnit report may lack the groups.
 fn titles(selection: Selection<'_>) -> String {
-    // Our names have other white space. The sign between groups and our number for a repeated name may also belong to the title.
+    // Our names collapse white space. A `>` or a final `(2)` may be ours or the title's own, so both are optional.
     let title = |name: &String| {
         let name = split_file(name).map_or(name.as_str(), |(_, title)| title);
         let (first, number) = name.split_at(first_name(name).len());

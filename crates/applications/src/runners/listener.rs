@@ -35,7 +35,8 @@ pub(super) const LISTENER: RunnerFormat = RunnerFormat {
     ..SILENT
 };
 
-/// Lets each Node.js load the listener for its own runner. The others get theirs from an argument. Takes the user's own `NODE_OPTIONS`.
+/// Installs the listeners. `NODE_OPTIONS` loads the one for `node --test`, and the other runners get theirs from an argument.
+/// `options` is the user's own `NODE_OPTIONS`.
 pub(crate) fn install(setup: Setup, options: Option<&String>, arguments: &[String]) -> Setup {
     let options = format!("--require=/squall-plugins/node.cjs {}", options.map_or("", String::as_str));
     // With its permission model, Node.js may not read that file.

@@ -59,7 +59,7 @@ pub(crate) fn shrink(
     });
     match with_few_tests {
         Some((tests, own)) => (original.mode.tests, delays) = (Some(tests), own),
-        // Also if the time is over: it has passed alone, and each run for its report would take the whole suite.
+        // This holds also if the time is over: the test has passed alone once, and its report would take several runs of the whole suite.
         None if trail.has_failure_before(failed) => return None,
         None => {}
     }

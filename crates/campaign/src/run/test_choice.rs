@@ -19,9 +19,10 @@ const WHOLE_PER_SHUFFLED: u64 = 16;
 pub struct TestChoice {
     /// In the order of the run without delays.
     pub all: Vec<String>,
-    /// Those that have waited, or have woken or started a thread or a process. A delay seldom matters to the others. The few most costly ones are left out too.
+    /// Those that have waited, or have woken or started a thread or a process. A delay seldom matters to the others.
+    /// The few most costly tests may be left out too.
     pub active: Vec<String>,
-    /// How many runs of those cost as much as one of all tests.
+    /// The cost of the whole suite, divided by that of the active tests. Below 2, each seed runs the whole suite.
     pub active_per_all: u64,
     /// Whether the command has further tests, which no seed runs.
     pub is_partial: bool,

@@ -23,7 +23,7 @@ const EVIDENCE_CHARACTERS_MAX: usize = 200;
 /// The last events that stand for the cause of a failure without a fault.
 const LAST_EVENTS_MAX: usize = 3;
 
-/// A finding has no room to explain that word.
+/// Explains "the heal", which findings use without a definition.
 const HEAL: &str = "the moment at which the faults end. From then on, the system must recover";
 
 /// A failure in the last lines of a campaign or a test.

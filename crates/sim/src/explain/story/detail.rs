@@ -58,7 +58,7 @@ impl<'a> Detail<'a> {
         Detail { events, violation, system, steps, calls, changes }
     }
 
-    /// Adds all steps to a story, if the run is short. If only that makes them fit, it leaves out some deliveries, and counts them.
+    /// Adds all steps to a story, if the run is short. If they do not fit, it tries again without the implied deliveries.
     pub(super) fn whole(&self, story: &Story) -> Option<Story> {
         // Few steps have more records than lines.
         if self.steps.all().count() > 8 * WHOLE_LINES_MAX {

@@ -33,7 +33,7 @@ const PLANS_PER_SLOW: u64 = 8;
 const PLANS_PER_AIMING: u64 = 2;
 const ODDS_OF_AIMING: [u64; 3] = [1, 2, 8];
 
-/// The time that the woken thread then has to itself.
+/// How long such a delay lasts beyond the timer, so that the woken thread runs first.
 const LEAD_NS: u64 = MILLISECOND_NS;
 
 pub(super) struct Draw {
