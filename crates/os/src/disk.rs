@@ -2,9 +2,10 @@
 //!
 //! The node has the page cache, and answers all calls from it. The engine gets each change, and knows what a crash leaves of them.
 
-use std::ops::Range;
+use std::ops::{Deref, Range};
+use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_bytes::{ByteBuf, Bytes};
 
 /// The number by which both sides know a file during one boot.
@@ -153,11 +154,54 @@ pub enum Scope {
 /// A folder, and a name in it.
 pub type Entry = (FileId, String);
 
+/// Bytes for a file. All runs that replay an action share them.
+#[derive(Clone, Debug)]
+pub struct Data {
+    /// The bytes.
+    pub bytes: Arc<Vec<u8>>,
+    /// The engine's note of their hash. No message has it.
+    pub hash: Option<u64>,
+}
+
+impl<T: Into<Vec<u8>>> From<T> for Data {
+    fn from(bytes: T) -> Data {
+        Data { bytes: Arc::new(bytes.into()), hash: None }
+    }
+}
+
+impl Deref for Data {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+impl PartialEq for Data {
+    fn eq(&self, other: &Data) -> bool {
+        self.bytes == other.bytes
+    }
+}
+
+impl Eq for Data {}
+
+impl Serialize for Data {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Data {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Data, D::Error> {
+        ByteBuf::deserialize(deserializer).map(|bytes| bytes.into_vec().into())
+    }
+}
+
 /// An action on the disk.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum DiskOutput {
     /// Copies a file from the real machine. It has been there all along, so it is durable at once.
-    Install(FileId, Box<Attributes>, Entry, ByteBuf),
+    Install(FileId, Box<Attributes>, Entry, Data),
     /// Creates a file without a name.
     Create(FileId, Box<Attributes>),
     /// Gives a file one more name, which another one may lose.
@@ -169,7 +213,7 @@ pub enum DiskOutput {
     /// Removes a name.
     Remove(Entry),
     /// Writes bytes at a position.
-    Write(FileId, u64, ByteBuf),
+    Write(FileId, u64, Data),
     /// Sets the length.
     Resize(FileId, u64),
     /// Makes a hole.

@@ -127,7 +127,7 @@ impl Hosted {
         };
         let (disk, message) = Disk::boot(boot, hosted.points.as_mut().map(|points| &mut points.files), io);
         hosted.disk = disk;
-        let answer = hosted.transport.exchange(&message, io);
+        let answer = hosted.transport.boot(message, io);
         hosted.on_answer(answer, io);
         hosted.supervise(io);
         hosted

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use os::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
+use os::disk::{Attributes, Data, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
 use os::message::{Boot, Input};
-use sim::file_system::{self, FileSystem, Kind, Stored};
-use sim::{Io, Protocol, Request};
+use sim::file_system::{self, FileSystem, Kind, Page, Stored};
+use sim::{Io, Protocol, Request, content_hash};
 
 use super::points;
+use crate::launch::runner::BootMessage;
 use crate::launch::setup::{InitialFile, InitialFiles};
 
 /// The mode of a symbolic link.
@@ -65,13 +66,14 @@ pub(crate) fn trouble<P: Protocol>(io: &mut Io<'_, P>) -> Option<DiskError> {
 }
 
 impl Disk {
-    /// Adds the files that have survived to a boot, and encodes it. `names` learns their names.
+    /// Adds the files that have survived to a boot. `names` learns their names.
     pub(crate) fn boot<P: Protocol>(
-        boot: Boot<'_>,
+        mut boot: Boot<'static>,
         names: Option<&mut points::FilePoints>,
         io: &mut Io<'_, P>,
-    ) -> (Disk, Vec<u8>) {
-        let (trouble, disk) = (trouble(io), io.file_system());
+    ) -> (Disk, BootMessage) {
+        boot.disk.trouble = trouble(io);
+        let disk = io.file_system();
         let stored = disk.surviving();
         let ids: BTreeMap<sim::File, FileId> = stored.iter().map(|stored| stored.file).zip(0..).collect();
         if let Some(names) = names {
@@ -79,18 +81,17 @@ impl Disk {
                 entries.iter().for_each(|(name, file)| names.name(&(ids[folder], (*name).to_owned()), ids[file]));
             }
         }
-        // A buffer that grows would copy the data again.
-        let room =
-            stored.iter().map(|stored| ROOM + stored.pages.iter().map(|(_, bytes)| bytes.len() + 8).sum::<usize>());
-        let mut message = Vec::with_capacity(boot.argument.len() + room.sum::<usize>());
-        let files = stored.into_iter().map(|Stored { attributes, entries, len, pages, .. }| File {
-            attributes: decode(attributes),
+        let found = |Stored { attributes, entries, len, pages, fingerprint, .. }| FoundFile {
+            attributes: attributes.to_vec(),
             entries: entries.into_iter().map(|(name, file)| (name.to_owned(), ids[&file])).collect(),
             len,
-            pages: pages.into_iter().map(|(page, bytes)| (page, bytes.into())).collect(),
-        });
-        let boot = Boot { disk: Mount { files: files.collect(), trouble, ..boot.disk }, ..boot };
-        os::message::encode(&boot, &mut message);
+            pages,
+            fingerprint,
+        };
+        let files = Vec::from_iter(stored.into_iter().map(found));
+        let of_files = Vec::from_iter(files.iter().map(|it| (&it.attributes, &it.entries, it.len, it.fingerprint)));
+        let key = content_hash(&(postcard::to_allocvec(&boot).expect("a boot is plain data"), of_files));
+        let message = BootMessage { key, encode: Box::new(move || encode_boot(boot, &files)) };
         (Disk { files: ids.into_iter().map(|(file, id)| (id, file)).collect(), syncs: BTreeMap::new() }, message)
     }
 
@@ -108,8 +109,8 @@ impl Disk {
         let files = &self.files;
         match output {
             DiskOutput::Install(id, attributes, (folder, name), bytes) => {
-                self.files
-                    .insert(id, disk.install(files[&folder], &name, kind(&attributes), encode(&attributes), &bytes));
+                let file = disk.install(files[&folder], &name, kind(&attributes), encode(&attributes), shared(bytes));
+                self.files.insert(id, file);
             }
             DiskOutput::Create(id, attributes) => {
                 _ = self.files.insert(id, disk.create(kind(&attributes), encode(&attributes)))
@@ -118,7 +119,7 @@ impl Disk {
             DiskOutput::Rename(from, to) => disk.rename(self.entry(&from), self.entry(&to)),
             DiskOutput::Exchange(one, other) => disk.exchange(self.entry(&one), self.entry(&other)),
             DiskOutput::Remove((folder, name)) => disk.remove(files[&folder], &name),
-            DiskOutput::Write(id, at, bytes) => disk.write(files[&id], at, &bytes),
+            DiskOutput::Write(id, at, bytes) => disk.write(files[&id], at, shared(bytes)),
             DiskOutput::Resize(id, len) => disk.resize(files[&id], len),
             DiskOutput::Punch(id, bytes) => disk.punch(files[&id], bytes),
             DiskOutput::Describe(id, attributes) => disk.set_attributes(files[&id], encode(&attributes)),
@@ -140,6 +141,34 @@ impl Disk {
             DiskOutput::Recovered => disk.recover(),
         }
     }
+}
+
+/// A file as a boot has found it.
+struct FoundFile {
+    attributes: Vec<u8>,
+    entries: Vec<(String, FileId)>,
+    len: u64,
+    pages: Vec<(u64, Page)>,
+    fingerprint: u64,
+}
+
+fn encode_boot(boot: Boot<'_>, files: &[FoundFile]) -> Vec<u8> {
+    // A buffer that grows would copy the data again.
+    let room = files.iter().map(|file| ROOM + file.pages.iter().map(|(_, bytes)| bytes.len() + 8).sum::<usize>());
+    let mut message = Vec::with_capacity(boot.argument.len() + room.sum::<usize>());
+    let files = files.iter().map(|file| File {
+        attributes: decode(&file.attributes),
+        entries: file.entries.clone(),
+        len: file.len,
+        pages: file.pages.iter().map(|(page, bytes)| (*page, (&bytes[..]).into())).collect(),
+    });
+    os::message::encode(&Boot { disk: Mount { files: files.collect(), ..boot.disk }, ..boot }, &mut message);
+    message
+}
+
+fn shared(Data { bytes, hash }: Data) -> file_system::Data {
+    let hash = hash.unwrap_or_else(|| content_hash(&bytes[..]));
+    file_system::Data::new(bytes, hash)
 }
 
 pub fn kind(attributes: &Attributes) -> Kind {

@@ -12,7 +12,7 @@ use sim::sweep::HEAL_HORIZON_NS;
 use sim::{Io, Probe, Time};
 
 use super::{choices, disk};
-use crate::launch::runner::BootRunner;
+use crate::launch::runner::{BootMessage, BootRunner};
 use crate::vocabulary::Vocabulary;
 
 /// The most that a node learns of the time until the heal. It exceeds the longest starvation, so it changes no run. With the exact
@@ -56,8 +56,6 @@ pub(super) struct ProcessChannel {
     patient: Patient,
     /// The acknowledgements that wait for the next step.
     held: Vec<(u64, Packet)>,
-    /// The buffer for messages.
-    received: Vec<u8>,
 }
 
 impl ProcessChannel {
@@ -75,7 +73,6 @@ impl ProcessChannel {
             has_parted: false,
             patient: Patient::default(),
             held: Vec::new(),
-            received: Vec::new(),
         }
     }
 
@@ -143,16 +140,19 @@ impl ProcessChannel {
         Some(Input::Delay(plan))
     }
 
+    pub(super) fn boot(&mut self, message: BootMessage, io: &mut Io<'_, Vocabulary>) -> Result<Pause, Ended> {
+        let key = self.process.begin(message);
+        self.exchange(&key, io)
+    }
+
     /// Lets the node run until it waits.
-    pub(super) fn exchange(&mut self, message: &[u8], io: &mut Io<'_, Vocabulary>) -> Result<Pause, Ended> {
+    fn exchange(&mut self, message: &[u8], io: &mut Io<'_, Vocabulary>) -> Result<Pause, Ended> {
         self.probe.iter().for_each(|probe| probe.call(io.id(), io.run_time()));
         if let Some((requests, served)) = self.snapshot_requests.as_mut().filter(|(it, served)| it.count() > *served) {
             *served = requests.count();
             self.process.request_snapshot();
         }
-        self.process.exchange(message, &mut self.received)?;
-        let Answer { mut pause, monotonic_ns } =
-            postcard::from_bytes(&self.received).expect("the process sends an `Answer`");
+        let Answer { mut pause, monotonic_ns } = self.process.exchange(message)?;
         io.set_ahead_until(Time::from_nanos(monotonic_ns - self.started_ns));
         self.wakes_at =
             pause.deadline_ns.map(|deadline_ns| Time::from_nanos(deadline_ns.saturating_sub(self.started_ns)));
@@ -162,8 +162,7 @@ impl ProcessChannel {
 
     /// Asks a node whose program has ended for one last answer. No time passes.
     pub(super) fn ask(&mut self, inputs: Vec<Input>) -> Option<Output> {
-        self.process.exchange(&encode(&Step { inputs, ..Step::default() }), &mut self.received).ok()?;
-        let outputs = postcard::from_bytes::<Answer>(&self.received).ok()?.pause.outputs;
+        let outputs = self.process.exchange(&encode(&Step { inputs, ..Step::default() })).ok()?.pause.outputs;
         outputs
             .into_iter()
             .find(|output| matches!(output, Output::Backtrace(_) | Output::Remains(_) | Output::Threads(_)))

@@ -1,11 +1,12 @@
 //! The messages and answers of earlier boots, as a tree, and the snapshots along its paths. Both share one budget of memory.
 
-use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use campaign::Memo;
+use os::disk::DiskOutput;
+use os::message::{Answer, Output};
 use os::{Ended, Process, Snapshot};
 use sim::content_hash;
 
@@ -38,7 +39,7 @@ impl BootRecordings {
         if lock(&newest).is_full() {
             *newest = RecordingTree::new(self.budget);
         }
-        RecordingCursor { tree: Arc::clone(&newest), at: ROOT, boot: None }
+        RecordingCursor { tree: Arc::clone(&newest), at: ROOT }
     }
 }
 
@@ -56,13 +57,40 @@ struct RecordingTree {
 struct RecordingNode {
     parent: usize,
     children: Vec<usize>,
-    exchange: MessageAndAnswer,
+    exchange: Arc<Exchange>,
 }
 
-#[derive(Clone, Default)]
-pub(super) struct MessageAndAnswer {
-    pub(super) message: Arc<[u8]>,
-    pub(super) answer: Arc<[u8]>,
+/// A message with its answer. That is kept decoded, so that all runs share the bytes of its writes.
+#[derive(Default)]
+pub(super) struct Exchange {
+    pub(super) message: Box<[u8]>,
+    answer: Answer,
+    /// The length and the hash of the encoded answer.
+    len: usize,
+    hash: u64,
+}
+
+impl Exchange {
+    fn new(message: &[u8], encoded: &[u8], answer: &mut Answer) -> Exchange {
+        for output in &mut answer.pause.outputs {
+            if let Output::Disk(DiskOutput::Write(.., data) | DiskOutput::Install(.., data)) = output {
+                data.hash = Some(content_hash(&data[..]));
+            }
+        }
+        Exchange { message: message.into(), answer: answer.clone(), len: encoded.len(), hash: content_hash(encoded) }
+    }
+
+    fn bytes(&self) -> usize {
+        size_of::<Exchange>() + self.message.len() + self.len + size_of_val(&self.answer.pause.outputs[..])
+    }
+
+    /// Ends the run if a program is not deterministic. The run then repeats, and its memo shares nothing from then on.
+    pub(super) fn check(&self, encoded: &[u8]) {
+        if content_hash(encoded) != self.hash {
+            Memo::spoil();
+            give_up("has answered the same messages in two ways", "find the difference with `twin`", "");
+        }
+    }
 }
 
 impl RecordingTree {
@@ -89,12 +117,11 @@ impl RecordingTree {
         self.nodes[parent].children.iter().copied().find(|child| *self.nodes[*child].exchange.message == *message)
     }
 
-    fn add(&mut self, parent: usize, message: &[u8], answer: &[u8]) -> usize {
+    fn add(&mut self, parent: usize, exchange: Exchange) -> usize {
         let child = self.nodes.len();
-        let exchange = MessageAndAnswer { message: message.into(), answer: answer.into() };
-        self.nodes.push(RecordingNode { parent, children: Vec::new(), exchange });
+        self.bytes += (2 * size_of::<RecordingNode>() + exchange.bytes()) as u64;
+        self.nodes.push(RecordingNode { parent, children: Vec::new(), exchange: Arc::new(exchange) });
         self.nodes[parent].children.push(child);
-        self.bytes += (2 * size_of::<RecordingNode>() + message.len() + answer.len()) as u64;
         self.snapshots.trim(self.room());
         child
     }
@@ -175,27 +202,16 @@ impl<S> CachedSnapshot<S> {
 pub(super) struct RecordingCursor {
     tree: Arc<Mutex<RecordingTree>>,
     at: usize,
-    /// The message of the boot, if no process has had it. The tree has only its hash, because it contains the whole disk.
-    boot: Option<Arc<[u8]>>,
 }
 
 impl RecordingCursor {
-    /// Returns what the tree keeps of the next message.
-    fn kept<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
-        if self.at == ROOT { content_hash(message).to_le_bytes().to_vec().into() } else { message.into() }
-    }
-
     /// Takes the recorded answer to a message, if there is one.
-    pub(super) fn follow(&mut self, message: &[u8], answer: &mut Vec<u8>) -> bool {
-        let (kept, tree) = (self.kept(message), lock(&self.tree));
-        let Some(child) = tree.child(self.at, &kept) else { return false };
-        if self.at == ROOT {
-            self.boot = Some(message.into());
-        }
-        answer.clear();
-        answer.extend_from_slice(&tree.nodes[child].exchange.answer);
-        self.at = child;
-        true
+    pub(super) fn follow(&mut self, message: &[u8]) -> Option<Answer> {
+        let tree = lock(&self.tree);
+        self.at = tree.child(self.at, message)?;
+        let exchange = Arc::clone(&tree.nodes[self.at].exchange);
+        drop(tree);
+        Some(exchange.answer.clone())
     }
 
     /// Returns the loop in which an earlier process has stayed after this message.
@@ -213,26 +229,26 @@ impl RecordingCursor {
         tree.spins.push((self.at, message.to_vec(), ended.clone()));
     }
 
-    /// Returns false if the tree is full.
-    pub(super) fn record(&mut self, message: &[u8], answer: &[u8]) -> bool {
-        let (kept, mut tree) = (self.kept(message), lock(&self.tree));
+    /// Takes an answer in both forms. Returns false if the tree is full.
+    pub(super) fn record(&mut self, message: &[u8], encoded: &[u8], answer: &mut Answer) -> bool {
+        let (exchange, mut tree) = (Exchange::new(message, encoded, answer), lock(&self.tree));
         // Another thread may have come first.
-        self.at = tree.child(self.at, &kept).unwrap_or_else(|| tree.add(self.at, &kept, answer));
-        check(answer, &tree.nodes[self.at].exchange.answer);
+        self.at = match tree.child(self.at, message) {
+            Some(known) => {
+                tree.nodes[known].exchange.check(encoded);
+                known
+            }
+            None => tree.add(self.at, exchange),
+        };
         !tree.is_full()
     }
 
     /// Resumes the last snapshot on the way here, if there is one. Also returns the exchanges after it, the last one first.
-    pub(super) fn resume(&mut self) -> (Option<Process>, Vec<MessageAndAnswer>) {
+    pub(super) fn resume(&self) -> (Option<Process>, Vec<Arc<Exchange>>) {
         let snapshot = lock(&self.tree).last_snapshot(self.at);
         let (from, process) = snapshot.and_then(|(at, snapshot)| Some((at, snapshot.resume()?))).unzip();
         let tree = lock(&self.tree);
-        let mut missed =
-            Vec::from_iter(tree.path(from.unwrap_or(ROOT), self.at).map(|at| tree.nodes[at].exchange.clone()));
-        if let (Some(boot), Some(first), None) = (self.boot.take(), missed.last_mut(), from) {
-            first.message = boot;
-        }
-        (process, missed)
+        (process, tree.path(from.unwrap_or(ROOT), self.at).map(|at| Arc::clone(&tree.nodes[at].exchange)).collect())
     }
 
     /// Takes a snapshot of the process that is here, unless there is one or it does not fit. It took `cost` to get here.
@@ -250,14 +266,6 @@ impl RecordingCursor {
     }
 }
 
-/// Ends the run if a program is not deterministic. The run then repeats, and its memo shares nothing from then on.
-pub(super) fn check(answer: &[u8], recorded: &[u8]) {
-    if answer != recorded {
-        Memo::spoil();
-        give_up("has answered the same messages in two ways", "find the difference with `twin`", "");
-    }
-}
-
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -269,6 +277,10 @@ mod tests {
     fn keep(snapshots: &mut SnapshotCache<()>, at: usize, bytes: u64) -> Vec<usize> {
         snapshots.keep(at, (), bytes, Duration::ZERO, 100);
         snapshots.kept.iter().map(|kept| kept.at).collect()
+    }
+
+    fn record(position: &mut RecordingCursor, message: &[u8], monotonic_ns: u64) -> bool {
+        position.record(message, &monotonic_ns.to_le_bytes(), &mut Answer { monotonic_ns, ..Answer::default() })
     }
 
     #[test]
@@ -303,11 +315,11 @@ mod tests {
     #[test]
     #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     fn spin_loop_belongs_to_one_message_at_one_position() {
-        let recordings = BootRecordings::new(2_000);
+        let recordings = BootRecordings::new(20_000);
         let ended =
             Ended::Spins(os::code::Suspect { head: None, body: 0, is_periodic: true, is_alone: false, now_ns: 0 });
         let mut position = recordings.root();
-        position.record(b"boot", b"up");
+        record(&mut position, b"boot", 1);
         position.record_spin(b"tick", &ended);
         assert_eq!(
             [recordings.root().find_spin(b"tick"), position.find_spin(b"tock"), position.find_spin(b"tick")],
@@ -317,16 +329,15 @@ mod tests {
 
     #[test]
     fn full_tree_serves_its_boots_to_their_end_and_the_next_boot_records_anew() {
-        let (recordings, mut answer) = (BootRecordings::new(2_000), Vec::new());
+        let recordings = BootRecordings::new(20_000);
         let (mut first, mut second) = (recordings.root(), recordings.root());
-        assert!(first.record(b"boot", b"up"));
-        lock(&first.tree).bytes = 1_000;
-        assert!(!first.record(b"tick", b"tock"));
+        assert!(record(&mut first, b"boot", 1));
+        lock(&first.tree).bytes = 10_000;
+        assert!(!record(&mut first, b"tick", 2));
 
         let mut next = recordings.root();
-        assert!(!next.follow(b"boot", &mut answer));
-        assert!(next.record(b"boot", b"up"));
-        assert!(second.follow(b"boot", &mut answer) && second.follow(b"tick", &mut answer));
-        assert_eq!(answer, b"tock");
+        assert_eq!(next.follow(b"boot"), None);
+        assert!(record(&mut next, b"boot", 1));
+        assert_eq!([b"boot", b"tick"].map(|it| second.follow(it).unwrap().monotonic_ns), [1, 2]);
     }
 }

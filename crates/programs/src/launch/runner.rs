@@ -7,14 +7,22 @@ use std::mem;
 use std::time::Duration;
 
 use campaign::{Memo, Stopwatch};
+use os::message::Answer;
 use os::{Ended, Nursery, Process};
 
-use super::recording::{BootRecordings, RecordingCursor, check};
+use super::recording::{BootRecordings, RecordingCursor};
 use crate::diagnostics::ending::give_up_on_host;
 
 /// A replay with fewer messages and less real time is cheaper than a snapshot. Python imports a whole application in a few messages.
 const REPLAY_MIN: usize = 64;
 const REPLAY_TIME_MIN: Duration = Duration::from_millis(50);
+
+/// The first message to a process. It contains the whole disk, so it is encoded only if a process needs it.
+pub(crate) struct BootMessage {
+    /// Stands for the message in a recording.
+    pub(crate) key: u64,
+    pub(crate) encode: Box<dyn FnOnce() -> Vec<u8> + Send>,
+}
 
 /// Passes the messages of one boot to its process.
 pub(crate) struct BootRunner {
@@ -22,6 +30,10 @@ pub(crate) struct BootRunner {
     memory_limit: Option<u64>,
     /// It has had all messages so far.
     process: Option<Process>,
+    /// None once a process has had it.
+    boot: Option<BootMessage>,
+    /// The last answer of the process.
+    received: Vec<u8>,
     /// None if no other run can use the answers, and once the recording is full.
     position: Option<RecordingCursor>,
     /// The real time since the process was booted or resumed, which its snapshot saves. Only a search ranks its snapshots by that.
@@ -43,12 +55,19 @@ impl BootRunner {
             nursery,
             memory_limit,
             process,
+            boot: None,
+            received: Vec::new(),
             position,
             age: None,
             ends_warm_up: false,
             wants_snapshot: false,
             is_recorded: true,
         }
+    }
+
+    /// Returns what stands for the message of the boot in the first [exchange](Self::exchange).
+    pub(crate) fn begin(&mut self, message: BootMessage) -> [u8; 8] {
+        self.boot.insert(message).key.to_le_bytes()
     }
 
     /// Announces that other runs will part from this one at its next message.
@@ -66,54 +85,57 @@ impl BootRunner {
         self.is_recorded = false;
     }
 
-    /// Returns the answer to a message in a buffer.
-    pub(crate) fn exchange(&mut self, message: &[u8], answer: &mut Vec<u8>) -> Result<(), Ended> {
+    pub(crate) fn exchange(&mut self, message: &[u8]) -> Result<Answer, Ended> {
         let ends_warm_up = mem::take(&mut self.ends_warm_up);
         let mut wants_snapshot = mem::take(&mut self.wants_snapshot) || ends_warm_up;
         if let (None, Some(position)) = (&self.process, &mut self.position) {
-            if position.follow(message, answer) {
-                return Ok(());
+            if let Some(answer) = position.follow(message) {
+                return Ok(answer);
             }
             position.find_spin(message).map_or(Ok(()), Err)?;
             self.age = Memo::is_search().then(Stopwatch::start);
-            let (process, is_long) = catch_up(position, self.nursery, answer).inspect_err(|_| Memo::spoil())?;
-            self.process = Some(process.with_memory_limit(self.memory_limit));
+            let is_long = self.catch_up().inspect_err(|_| Memo::spoil())?;
             wants_snapshot |= self.age.is_some() && is_long;
         }
-        let process = self.process.as_mut().expect("only a recorded path needs no process");
         self.position.take_if(|_| !self.is_recorded);
-        if let Some(position) = self.position.as_ref().filter(|_| wants_snapshot) {
+        if let Some((position, process)) = self.position.as_ref().zip(self.process.as_mut()).filter(|_| wants_snapshot)
+        {
             position.keep(process, self.age.map_or(Duration::ZERO, Stopwatch::elapsed));
         }
         self.position.take_if(|_| ends_warm_up && !Memo::is_search());
 
-        process.exchange(message, answer).inspect_err(|ended| match ended.suspect() {
+        self.send(message).inspect_err(|ended| match ended.suspect() {
             Some(_) => self.position.iter().for_each(|position| position.record_spin(message, ended)),
             // Our snapshots may have called the OOM killer, or raised the measured memory. So the run repeats without them.
             None => Memo::spoil(),
         })?;
-        self.position.take_if(|position| !Memo::records() || !position.record(message, answer));
-        Ok(())
+        let mut answer = postcard::from_bytes(&self.received).expect("the process sends an `Answer`");
+        self.position.take_if(|position| !Memo::records() || !position.record(message, &self.received, &mut answer));
+        Ok(answer)
     }
-}
 
-/// Returns a process that has had all messages so far, and whether their replay was worth a snapshot.
-fn catch_up(
-    position: &mut RecordingCursor,
-    nursery: &'static Nursery,
-    answer: &mut Vec<u8>,
-) -> Result<(Process, bool), Ended> {
-    let (process, missed) = position.resume();
-    let mut process = process.unwrap_or_else(|| boot(nursery));
-    // A snapshot saves only the replay. The forks of PostgreSQL alone can take as long as the bound.
-    let started = Stopwatch::start();
-    for exchange in missed.iter().rev() {
-        process.exchange(&exchange.message, answer)?;
-        check(answer, &exchange.answer);
-        Memo::show_progress();
-        campaign::halt_if_abandoned();
+    /// Starts a process that has had all messages so far. Returns whether their replay was worth a snapshot.
+    fn catch_up(&mut self) -> Result<bool, Ended> {
+        let (resumed, missed) = self.position.as_ref().expect("only a recorded path needs no process").resume();
+        self.boot.take_if(|_| resumed.is_some());
+        self.process = Some(resumed.unwrap_or_else(|| boot(self.nursery)));
+        // A snapshot saves only the replay. The forks of PostgreSQL alone can take as long as the bound.
+        let started = Stopwatch::start();
+        for exchange in missed.iter().rev() {
+            self.send(&exchange.message).inspect_err(|_| self.process = None)?;
+            exchange.check(&self.received);
+            Memo::show_progress();
+            campaign::halt_if_abandoned();
+        }
+        self.process = self.process.take().map(|process| process.with_memory_limit(self.memory_limit));
+        Ok(missed.len() >= REPLAY_MIN || started.elapsed() >= REPLAY_TIME_MIN)
     }
-    Ok((process, missed.len() >= REPLAY_MIN || started.elapsed() >= REPLAY_TIME_MIN))
+
+    fn send(&mut self, message: &[u8]) -> Result<(), Ended> {
+        let boot = self.boot.take().map(|boot| (boot.encode)());
+        let process = self.process.as_mut().expect("it has caught up");
+        process.exchange(boot.as_deref().unwrap_or(message), &mut self.received)
+    }
 }
 
 fn boot(nursery: &'static Nursery) -> Process {

@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use super::cache::Written;
+use super::data::Page;
 use super::dice::Dice;
 use super::inode::{Inode, Kind};
 use super::stamp::Stamp;
@@ -24,7 +26,7 @@ pub enum Scope {
 }
 
 /// A file as a boot finds it.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Stored<'a> {
     /// The file.
@@ -37,8 +39,10 @@ pub struct Stored<'a> {
     pub entries: Vec<(&'a str, File)>,
     /// The length in bytes.
     pub len: u64,
-    /// The pages of 4,096 bytes that are no holes, in order, each with its number. The rest of a short page is zeros.
-    pub pages: Vec<(u64, &'a [u8])>,
+    /// The pages of 4,096 bytes that are no holes, in order, each with its number.
+    pub pages: Vec<(u64, Page)>,
+    /// Stands for the pages, without a look at each byte: other pages have another one, and the same changes give the same one.
+    pub fingerprint: u64,
 }
 
 /// A sync that has not completed yet.
@@ -64,7 +68,8 @@ impl<F> Disk<F> {
             let content = self.misread(file).unwrap_or_else(|| inode.surviving());
             let entries = self.directory.seen.entries(file).map(|(name, file)| (name, File(file))).collect();
             let (kind, attributes) = (&inode.kind, inode.attributes.latest());
-            Stored { file: File(file), kind, attributes, entries, len: content.len(), pages: content.pages() }
+            let (len, pages, fingerprint) = (content.len(), content.pages(), content.fingerprint());
+            Stored { file: File(file), kind, attributes, entries, len, pages, fingerprint }
         };
         self.directory.seen.reachable().into_iter().map(stored).collect()
     }
@@ -85,7 +90,7 @@ impl<F> Disk<F> {
     }
 
     /// Creates or replaces a sparse file with a durable name and durable bytes.
-    pub(crate) fn install_at(&mut self, entry: Entry, kind: Kind, attributes: Vec<u8>, bytes: &[u8]) -> File {
+    pub(crate) fn install_at(&mut self, entry: Entry, kind: Kind, attributes: Vec<u8>, bytes: impl Written) -> File {
         self.install_inode(entry, Inode::new(kind, attributes), bytes)
     }
 

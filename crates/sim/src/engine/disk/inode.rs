@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
 use super::attributes::Attributes;
+use super::cache::{Cache, Written};
 use super::content::{Content, PAGE_LEN, SECTOR_LEN, overlap, span, units};
 use super::marks::Marks;
 use super::stamp::Stamp;
@@ -40,8 +41,7 @@ pub(super) struct Inode {
     /// The content before the pending changes.
     pub(super) durable: Content,
     pub(super) pending: VecDeque<Pending>,
-    /// The bytes of pending writes, in order.
-    pub(super) cache: VecDeque<u8>,
+    pub(super) cache: Cache,
     /// The length as seen by the process.
     pub(super) len: u64,
     /// The pages that a failed sync has marked as clean, although the disk lacks some of their bytes.
@@ -148,7 +148,7 @@ impl Inode {
             attributes: Attributes::new(attributes),
             durable: Content::EMPTY,
             pending: VecDeque::new(),
-            cache: VecDeque::new(),
+            cache: Cache::SPARSE,
             len: 0,
             failed_pages: BTreeMap::new(),
             written_back: None,
@@ -160,17 +160,19 @@ impl Inode {
 
     /// Returns an empty dense file with room for a sector. Otherwise each of its first writes would allocate.
     pub(super) fn dense() -> Inode {
-        let room = SECTOR_LEN as usize;
-        let (durable, cache) = (Content::Dense(Vec::with_capacity(room)), VecDeque::with_capacity(room));
+        let (durable, cache) = (Content::Dense(Vec::with_capacity(SECTOR_LEN as usize)), Cache::dense());
         Inode { durable, cache, ..Inode::new(Kind::Regular, Vec::new()) }
     }
 
     /// Replaces the file, with all its unsynced changes, by an empty one that gets these durable bytes.
-    pub(super) fn install(&mut self, empty: Inode, bytes: &[u8]) {
+    pub(super) fn install(&mut self, empty: Inode, bytes: impl Written) {
         // Later names are no part of the creation.
         let history = History { created: Some(Stamp::default()), ..History::default() };
-        *self = Inode { marks: self.marks, len: bytes.len() as u64, history, ..empty };
-        self.durable.write(0, bytes);
+        *self = Inode { marks: self.marks, len: bytes.as_ref().len() as u64, history, ..empty };
+        match self.durable {
+            Content::Dense(_) => self.durable.write(0, bytes.as_ref()),
+            Content::Sparse { .. } => self.durable.write_data(0, &bytes.into()),
+        }
     }
 
     /// The bytes for a boot: those in the page cache, or the durable ones.
@@ -181,8 +183,7 @@ impl Inode {
     /// Returns the content as seen by a process.
     pub(super) fn current(&self) -> Content {
         let mut content = self.durable.clone();
-        let mut cache = self.cache.as_slices();
-        self.pending.iter().for_each(|pending| replay(pending.change, &mut cache, &mut content));
+        self.cache.replay(self.pending.iter().map(|pending| pending.change), &mut content);
         self.failed_pages.iter().for_each(|(page, bytes)| content.write(page * PAGE_LEN, bytes));
         content
     }
@@ -201,14 +202,15 @@ impl Inode {
     }
 
     #[inline]
-    pub(super) fn write(&mut self, request: Request, at: u64, bytes: &[u8]) {
-        let len = bytes.len() as u64;
+    pub(super) fn write(&mut self, request: Request, at: u64, bytes: impl Written) {
+        let len = bytes.as_ref().len() as u64;
         if !self.failed_pages.is_empty() {
             self.dirty_again(request, at..at + len, false);
         }
-        self.push(request, Change::Write { at, len }, bytes);
+        self.cache.push(bytes);
+        self.add(request, Change::Write { at, len });
         if self.history.flush == Flush::AtEachWrite {
-            self.push(request, Change::Flush, &[]);
+            self.add(request, Change::Flush);
         }
     }
 
@@ -216,20 +218,26 @@ impl Inode {
         if len < self.len {
             self.dirty_again(request, len..self.len.next_multiple_of(PAGE_LEN), true);
         }
-        self.push(request, Change::Resize { len, from: self.len }, &[]);
+        self.add(request, Change::Resize { len, from: self.len });
     }
 
     pub(super) fn punch(&mut self, request: Request, range: Range<u64>) {
         if range.start < range.end.min(self.len) {
             self.dirty_again(request, range.clone(), true);
-            self.push(request, Change::Punch { at: range.start, len: range.end - range.start }, &[]);
+            self.add(request, Change::Punch { at: range.start, len: range.end - range.start });
         }
     }
 
     /// Adds a change. `bytes` are those of a write.
-    #[inline(always)]
     pub(super) fn push(&mut self, request: Request, change: Change, bytes: &[u8]) {
-        self.cache.extend(bytes);
+        if let Change::Write { .. } = change {
+            self.cache.push(bytes);
+        }
+        self.add(request, change);
+    }
+
+    #[inline(always)]
+    fn add(&mut self, request: Request, change: Change) {
         self.len = change.length_after(self.len);
         self.pending.push_back(Pending { request, change });
     }
@@ -249,22 +257,14 @@ impl Inode {
     /// Takes the pending changes, and the bytes of their writes. [`with_bytes`] joins them.
     pub(super) fn take_pending(&mut self) -> (Vec<Pending>, Vec<u8>) {
         self.len = self.durable.len();
-        (self.pending.drain(..).collect(), std::mem::take(&mut self.cache).into())
+        (self.pending.drain(..).collect(), self.cache.take())
     }
 
     /// Makes all changes up to this request durable.
     pub(super) fn settle(&mut self, sync: Request) {
-        let mut cache = self.cache.as_slices();
-        while let Some(pending) = self.pending.pop_front_if(|pending| pending.request <= sync) {
-            replay(pending.change, &mut cache, &mut self.durable);
-        }
-        let left = cache.0.len() + cache.1.len();
-        // Mostly nothing is left, and `clear` is much cheaper than `drain`.
-        if left == 0 {
-            self.cache.clear()
-        } else {
-            drop(self.cache.drain(..self.cache.len() - left))
-        }
+        let due = std::iter::from_fn(|| self.pending.pop_front_if(|pending| pending.request <= sync));
+        let used = self.cache.replay(due.map(|pending| pending.change), &mut self.durable);
+        self.cache.discard(used);
         self.marks.settle(sync);
     }
 
@@ -327,20 +327,6 @@ pub(super) fn with_bytes<'a>(changes: &[Pending], mut bytes: &'a [u8]) -> Vec<(P
         (*pending, own)
     };
     changes.iter().map(join).collect()
-}
-
-/// Applies a change. A write takes its bytes from the two halves of a queue.
-#[inline(always)]
-fn replay(change: Change, (front, back): &mut (&[u8], &[u8]), content: &mut Content) {
-    let Change::Write { at, len } = change else { return change.apply(content, &[]) };
-    let first;
-    (first, *front) = front.split_at(front.len().min(len as usize));
-    content.write(at, first);
-    if first.len() < len as usize {
-        let second;
-        (second, *back) = back.split_at(len as usize - first.len());
-        content.write(at + first.len() as u64, second);
-    }
 }
 
 /// Selects one of these sectors, if there are any.

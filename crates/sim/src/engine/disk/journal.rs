@@ -10,9 +10,6 @@ use super::tree::{Action, DIRECTORY, Edit};
 use crate::case::parts::CrashModel;
 use crate::vocabulary::Request;
 
-/// The room in bytes that a clean file keeps for its next writes.
-const CACHE_KEPT: usize = 64 << 10;
-
 /// The unsynced changes of names that a disk with folders holds. Each keeps a file, and a program may never sync its temporary ones.
 const NAMES_MAX: usize = 4_096;
 
@@ -61,10 +58,7 @@ impl<F> Disk<F> {
             }
             _ => self.settle_file(sync),
         }
-        let cache = &mut self.inode_mut(sync.file).cache;
-        if cache.is_empty() {
-            cache.shrink_to(CACHE_KEPT);
-        }
+        self.inode_mut(sync.file).cache.shrink_if_empty();
     }
 
     /// The stamp up to which ext4 commits its journal for the sync of a file. Blocks are allocated only now.

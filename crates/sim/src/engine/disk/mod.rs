@@ -16,12 +16,15 @@
 //! | `crash` | the fate of the bytes of one file under each model |
 //! | `writeback` | syncs of a range, and failed syncs as on Linux |
 //! | `inode`, `content`, `attributes` | one file, its bytes, and its mode and times |
+//! | `cache`, `data` | the bytes of unsynced writes, and those that the disk shares |
 //! | `directory`, `tree` | the unsynced changes of names, and one version of all names |
 //! | `dice`, `marks`, `stamp` | random decisions, the progress of requests, and the order of changes |
 
 mod attributes;
+mod cache;
 mod content;
 mod crash;
+mod data;
 mod dice;
 mod directory;
 mod files;
@@ -39,8 +42,10 @@ mod writeback;
 
 use std::collections::VecDeque;
 
+pub(crate) use self::cache::Written;
 pub(crate) use self::crash::Resolved;
 use self::crash::{Kept, Rules};
+pub use self::data::{Data, Page};
 use self::dice::Dice;
 pub(crate) use self::dice::{Place, SectorFate};
 use self::directory::Directory;
@@ -234,7 +239,7 @@ impl<F> Disk<F> {
     }
 
     /// Installs a file. An earlier one of the same kind keeps its number, and a folder its entries.
-    fn install_inode(&mut self, entry: Entry, empty: Inode, bytes: &[u8]) -> File {
+    fn install_inode(&mut self, entry: Entry, empty: Inode, bytes: impl Written) -> File {
         let known = self.find(File(entry.folder), &entry.name).filter(|file| self.inode(file.0).kind == empty.kind);
         let File(file) = known.unwrap_or_else(|| self.create(empty.kind.clone(), Vec::new()));
         self.inode_mut(file).install(empty, bytes);
@@ -295,8 +300,8 @@ impl<F> Disk<F> {
     /// # Errors
     /// If the file would grow and the disk is full, or after a failure without a report. Nothing is written then. A process
     /// with folders fails its own writes.
-    pub(crate) fn write(&mut self, request: Request, at: u64, bytes: &[u8]) -> Result<(), DiskError> {
-        let end = at.saturating_add(bytes.len() as u64);
+    pub(crate) fn write(&mut self, request: Request, at: u64, bytes: impl Written) -> Result<(), DiskError> {
+        let end = at.saturating_add(bytes.as_ref().len() as u64);
         let has_room = self.condition != Condition::Full || self.has_folders || end <= self.inode(request.file).len;
         if !has_room && self.failure_of(request).is_none() {
             self.failed.push(Failed { error: DiskError::NoSpace, file: None, from: request, through: None });

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::script::ScriptRequest;
 use crate::case::model::Moment;
 use crate::case::point::Passage;
-use crate::engine::disk::{Edit, File, Stamp};
+use crate::engine::disk::{Data, Edit, File, Stamp};
 use crate::engine::notes::Note;
 use crate::event::NameChange;
 use crate::judge::calls::AnyValue;
@@ -80,6 +80,11 @@ pub(crate) enum Rare {
 /// An action that only a [`FileSystem`](crate::file_system::FileSystem) has.
 #[derive(Clone)]
 pub(crate) enum FileEffect {
+    Write {
+        request: Request,
+        at: u64,
+        data: Data,
+    },
     Punch {
         request: Request,
         range: Range<u64>,
@@ -128,7 +133,9 @@ impl<P: Protocol> Effect<P> {
     pub(crate) fn leaves(&self) -> bool {
         match self {
             Effect::Send { .. } | Effect::Write { .. } | Effect::Truncate { .. } | Effect::Sync { .. } => true,
-            Effect::Rare(rare) => matches!(**rare, Rare::Names { .. } | Rare::Files(FileEffect::Punch { .. })),
+            Effect::Rare(rare) => {
+                matches!(**rare, Rare::Names { .. } | Rare::Files(FileEffect::Write { .. } | FileEffect::Punch { .. }))
+            }
             Effect::WhenDurable { .. }
             | Effect::Fact(_)
             | Effect::Invoke(..)

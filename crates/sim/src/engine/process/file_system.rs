@@ -5,10 +5,10 @@
 
 use std::ops::Range;
 
-use super::effects::{Bytes, Effect, FileEffect, Rare};
+use super::effects::{Effect, FileEffect, Rare};
 use super::io::Io;
 use crate::engine::disk::{Action, DIRECTORY, Entry, File};
-pub use crate::engine::disk::{Kind, Scope, Stored};
+pub use crate::engine::disk::{Data, Kind, Page, Scope, Stored};
 use crate::engine::panics::not_simulated;
 use crate::event::NameChange;
 use crate::vocabulary::{DiskError, NodeId, Protocol, Request};
@@ -72,9 +72,16 @@ impl<P: Protocol> FileSystem<'_, '_, P> {
     ///
     /// At a boot, an existing file of the same kind keeps its number, and a folder its entries. Later, the name must have no entry
     /// and no unsynced change.
-    pub fn install(&mut self, folder: File, name: &str, kind: Kind, attributes: Vec<u8>, bytes: &[u8]) -> File {
+    pub fn install(
+        &mut self,
+        folder: File,
+        name: &str,
+        kind: Kind,
+        attributes: Vec<u8>,
+        bytes: impl Into<Data>,
+    ) -> File {
         let (host, is_folder) = (&mut *self.io.host, kind == Kind::Folder);
-        let file = host.disk.install_at(entry((folder, name)), kind, attributes, bytes);
+        let file = host.disk.install_at(entry((folder, name)), kind, attributes, bytes.into());
         if is_folder { &mut host.unnamed } else { &mut host.installed }.extend(self.io.tracing.then_some(file));
         file
     }
@@ -129,15 +136,15 @@ impl<P: Protocol> FileSystem<'_, '_, P> {
     /// # Panics
     /// If the file would exceed 16 TiB.
     #[track_caller]
-    pub fn write(&mut self, file: File, at: u64, bytes: &[u8]) {
-        assert_fits(at.saturating_add(bytes.len() as u64));
+    pub fn write(&mut self, file: File, at: u64, data: impl Into<Data>) {
+        let data = data.into();
+        assert_fits(at.saturating_add(data.len() as u64));
         if self.io.host.disk.unsynced_len(file) > UNSYNCED_LEN_MAX {
             let limit = format!("has written more than {} GiB to one file without a sync", UNSYNCED_LEN_MAX >> 30);
             not_simulated(&format!("{limit}.\nway out: write less in this test, or sync the file"), "");
         }
         let request = self.request(file);
-        let bytes = Bytes::appended(&mut self.io.effects.bytes, bytes);
-        self.io.effects.list.push(Effect::Write { request, at, bytes });
+        self.push(FileEffect::Write { request, at, data });
     }
 
     /// Sets the length of a file.

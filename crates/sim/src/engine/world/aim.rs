@@ -21,7 +21,9 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
         Effect::Rare(rare) => match &**rare {
             Rare::Names { request, change: NameChange::Create { .. }, .. } => Some((*request, None)),
             Rare::Names { request, .. } => Some((*request, Some(Moment::Rename))),
-            Rare::Files(FileEffect::Punch { request, .. }) => Some((*request, Some(Moment::Write))),
+            Rare::Files(FileEffect::Write { request, .. } | FileEffect::Punch { request, .. }) => {
+                Some((*request, Some(Moment::Write)))
+            }
             Rare::Files(FileEffect::Failed(request, _)) => Some((*request, None)),
             Rare::Files(_)
             | Rare::Note(_)

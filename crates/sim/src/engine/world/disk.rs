@@ -4,7 +4,7 @@ use std::mem;
 
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::parts::Fault;
-use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate, Stamp};
+use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate, Stamp, Written};
 use crate::engine::halt::Halt;
 use crate::engine::process::sharing::install_shared;
 use crate::engine::process::{FileEffect, HostState};
@@ -49,7 +49,12 @@ impl DiskChances {
 
 impl State {
     pub(super) fn write(&mut self, slot: Slot, request: Request, at: u64, bytes: &[u8]) {
-        let (len, content) = (bytes.len() as u64, content_hash(bytes));
+        self.write_hashed(slot, request, at, content_hash(bytes), bytes);
+    }
+
+    #[inline(always)]
+    fn write_hashed(&mut self, slot: Slot, request: Request, at: u64, content: u64, bytes: impl Written) {
+        let len = bytes.as_ref().len() as u64;
         let written = self.hosts[slot].state.disk.write(request, at, bytes);
         self.date_change(slot, Stamp::after(request));
         self.emit_plain(slot, Event::Disk(DiskEvent::Wrote { request, at, len, content }));
@@ -84,6 +89,7 @@ impl State {
     pub(super) fn carry_out_on_files(&mut self, slot: Slot, effect: FileEffect) {
         let host = &mut self.hosts[slot];
         match effect {
+            FileEffect::Write { request, at, data } => self.write_hashed(slot, request, at, data.hash(), data),
             FileEffect::Punch { request, range } => {
                 let (at, len) = (range.start, range.end - range.start);
                 host.state.disk.punch(request, range);
