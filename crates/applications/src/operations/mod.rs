@@ -47,8 +47,8 @@ mod writes;
 use std::sync::Arc;
 
 use campaign::{
-    ErrorLog, IncidentKind, JudgedRun, Memo, OperationNews, Reaction, Reruns, RouteEntry, Scenario, ServerError,
-    TestTally, judged_by,
+    ErrorLog, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry, Scenario, ServerError, TestTally,
+    judged_by,
 };
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::SharedTranscript;
@@ -62,8 +62,11 @@ use self::races::RaceJudge;
 use crate::Application;
 use crate::control::{CaseCache, ControlRun};
 
-/// A report runs its case many times.
-const REMEMBERED_MAX: usize = 64;
+/// The variants that wait for their examinations.
+const VARIANTS_MAX: usize = 64;
+
+/// The verdicts that are kept. The report of a finding comes after all other examinations, and runs its case several times.
+const VERDICTS_MAX: usize = 4_096;
 
 struct OperationJudge {
     application: Arc<Application>,
@@ -79,8 +82,7 @@ type Variant = (Outcome, Option<Arc<DisturbedRun>>);
 
 /// Lets control runs judge each operation that the sweep disturbs, and each pair that it overlaps.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
-    let (memory, variants, incidents) =
-        (Memory::default(), CaseCache::new(REMEMBERED_MAX), CaseCache::new(REMEMBERED_MAX));
+    let (memory, variants, incidents) = (Memory::default(), CaseCache::new(VARIANTS_MAX), CaseCache::new(VERDICTS_MAX));
     let races = RaceJudge::new(Arc::clone(&application), scenario.spec().clone(), Arc::clone(&memory.chunks));
     let judge = OperationJudge { application, spec: scenario.spec().clone(), memory, variants, incidents };
     judged_by(scenario, move |case, reruns, run| match races.is_concerned(case, reruns) {
@@ -135,7 +137,7 @@ impl OperationJudge {
         if let Some(known) = self.variants.get(&case) {
             return Ok(known);
         }
-        let (outcome, transcript) = Memo::share(true, || ControlRun::new(&case).record::<SharedTranscript>(reruns))?;
+        let (outcome, transcript) = reruns.share(true, || ControlRun::new(&case).record::<SharedTranscript>(reruns))?;
         let run = DisturbedRun::new(&self.spec, &case, &outcome, transcript.take());
         Ok((outcome, run.map(Arc::new)))
     }
@@ -160,8 +162,7 @@ impl OperationJudge {
         reruns: &Reruns<'_>,
     ) -> Result<Option<ServerError>, CaseError> {
         let find = || Ok(self.variant(case, reruns)?.1.and_then(|run| self.examine(&run, examination, reruns).1));
-        // A replay has no memo, and each of its many runs would boot again.
-        self.incidents.get_or_find(&without_learned(case), || Memo::share(false, find))
+        self.incidents.get_or_find(&without_learned(case), || reruns.share(false, find))
     }
 
     fn news(&self, run: &DisturbedRun, examination: Examination, reaction: Reaction) -> OperationNews {

@@ -293,10 +293,12 @@ impl Failure {
     fn confirmed_by(
         mut self,
         runs: &Runs<'_>,
-        run: impl FnOnce(&Case) -> Result<Rerun, RunError>,
+        run: impl Fn(&Case) -> Result<Rerun, RunError>,
     ) -> (Failure, Option<Rerun>) {
         let _phase = self.phase(runs, "confirming");
-        let confirm = || runs.recording_files(|| run(&self.stored.case));
+        let anew = || runs.recording_files(|| run(&self.stored.case));
+        let shared = runs.scenario.spec().has_boot_seeds().then(|| &*runs.scenario.confirmations);
+        let confirm = || shared.map_or_else(anew, |memo| memo.run(anew));
         let Some((rerun, files)) = unless_interrupted(confirm) else { return (self, None) };
         self.stored.files = files;
         let Ok(rerun) = rerun else { return (self.diverged("the second was refused", TWIN_HINT), None) };

@@ -9,7 +9,7 @@ use crate::environment::{Settings, is_abandoned, show_progress};
 
 /// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
 ///
-/// A run that confirms a result has none, so it still notices a program that is not deterministic.
+/// A run that confirms a result shares nothing with the search, so it still notices a program that is not deterministic.
 #[derive(Clone)]
 pub struct Memo {
     shared: Arc<Shared>,
@@ -57,9 +57,11 @@ impl Memo {
         Memo { records: false, ..self.clone() }
     }
 
-    /// Makes some runs with the memo of this thread's run, or else with a new one. `records` says whether later ones resume from them.
-    pub fn share<T>(records: bool, runs: impl FnMut() -> T) -> T {
-        Memo { records, ..CURRENT.with_borrow(Clone::clone).unwrap_or_default() }.run(runs)
+    /// Makes some runs with the memo of this thread's search, or else with the `other` one or a new one. `records` says whether later runs
+    /// resume from them.
+    pub(crate) fn share<T>(other: Option<&Memo>, records: bool, runs: impl FnMut() -> T) -> T {
+        let own = CURRENT.with_borrow(Clone::clone).filter(|memo| memo.shared.is_search);
+        Memo { records, ..own.or_else(|| other.cloned()).unwrap_or_default() }.run(runs)
     }
 
     /// Makes a run with this memo. If that is [spoilt](Self::spoil) by the end of the run, makes it again without.
@@ -141,6 +143,13 @@ mod tests {
             let is_heal = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. }));
             Judgement::holds_if(!is_heal, || Flaw { explanation: "the heal".into(), witnesses: Vec::new() })
         }
+    }
+
+    #[test]
+    fn control_runs_resume_from_their_search_and_never_from_a_confirmation() {
+        let [search, suite, confirmation] = [(1, true), (2, true), (3, false)].map(|(size, it)| Memo::new(size, it));
+        let budget = || Memo::share(Some(&suite), false, Memo::budget);
+        assert_eq!([search.run(budget), confirmation.run(budget), budget()], [1, 2, 2]);
     }
 
     #[test]

@@ -31,6 +31,7 @@ use sim::{
     is_hosted,
 };
 
+use self::boots::SuiteMemo;
 pub use self::command::TestCommand;
 use self::errors::{ErrorLog, RunErrors, first_fault};
 use self::failure::accepted;
@@ -144,9 +145,17 @@ impl Runs<'_> {
         Ok((self.run_traced(case, &mut |record| records.push(record.clone()))?, records))
     }
 
+    /// Makes a run that resumes from the calm run of a suite, if the scenario has one. An application can take a minute to boot.
+    pub(crate) fn resuming<T>(&self, mut run: impl FnMut() -> T) -> T {
+        match self.scenario.constant::<SuiteMemo>() {
+            Some(memo) => memo.0.without_recording().run(run),
+            None => run(),
+        }
+    }
+
     /// Runs a stored case and returns its current failure.
     pub(crate) fn today(&self, stored: &StoredCase) -> Option<Failure> {
-        let outcome = unless_interrupted(|| self.run(&stored.case))?.ok()?;
+        let outcome = unless_interrupted(|| self.resuming(|| self.run(&stored.case)))?.ok()?;
         Failure::of(self.scenario, stored, &outcome)
     }
 

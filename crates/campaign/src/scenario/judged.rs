@@ -6,6 +6,8 @@ use std::sync::atomic::AtomicU64;
 use sim::{Case, CaseError, Outcome, Probe, RunContext, RunOptions};
 
 use super::{Run, Scenario};
+use crate::run::Memo;
+use crate::run::boots::SuiteMemo;
 
 /// Makes runs that the caller of the judged run does not see. They have neither its trace nor its constants.
 pub struct Reruns<'a> {
@@ -49,6 +51,11 @@ impl Reruns<'_> {
         // The watchdog would take a long run without its pulse and its probe for a hang.
         self.judged.get::<Probe>().into_iter().for_each(|probe| context.insert(probe));
         (self.run)(&context, case, &mut RunOptions { pulse: self.pulse, ..RunOptions::default() }, None)
+    }
+
+    /// Lets some runs resume from earlier ones, also in a replay. `records` says whether later ones resume from them.
+    pub fn share<T>(&self, records: bool, runs: impl FnMut() -> T) -> T {
+        Memo::share(self.constant::<SuiteMemo>().as_deref().map(|it| &it.0), records, runs)
     }
 
     /// Returns a constant of the judged run, such as a log that its caller reads.

@@ -39,7 +39,7 @@ use sim::{Case, CaseError, End, LoadRequest, Outcome, Spec, Time};
 
 use self::search::{Examined, Search};
 use self::stage::{Calm, Trial};
-use super::{REMEMBERED_MAX, without_learned};
+use super::{VERDICTS_MAX, without_learned};
 use crate::Application;
 use crate::control::{CaseCache, ControlRun};
 use crate::incident::KeyMark;
@@ -67,7 +67,7 @@ impl RaceJudge {
             chunks,
             calm: CaseCache::new(CALM_RUNS_MAX),
             trials: CaseCache::new(TRIALS_MAX),
-            examined: CaseCache::new(REMEMBERED_MAX),
+            examined: CaseCache::new(VERDICTS_MAX),
         }
     }
 
@@ -81,7 +81,7 @@ impl RaceJudge {
 
     pub(super) fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let Some(requests) = case.mode.overlap.as_deref() else { return self.propose(reruns, run) };
-        let (calm, examined) = Memo::share(false, || self.examine(case, requests, reruns))?;
+        let (calm, examined) = reruns.share(false, || self.examine(case, requests, reruns))?;
         match (case.learned.incident, reruns.constant::<ErrorLog>()) {
             (Some(awaited), errors) => {
                 let outcome = show(case, awaited, &examined, run)?;
@@ -138,7 +138,7 @@ impl RaceJudge {
         let (key, plain) = (without_learned(case), without_learned(&without_faults(&self.spec, case)));
         let calm = self.calm.get_or_find(&plain, || {
             let run = || ControlRun::new(&plain).with_requests().record::<SharedTranscript>(reruns);
-            let (outcome, transcript) = Memo::share(true, run)?;
+            let (outcome, transcript) = reruns.share(true, run)?;
             Ok(Arc::new(Calm::new(plain.clone(), outcome, transcript.take())))
         })?;
         let search = Search { judge: self, reruns, calm: &calm };

@@ -8,6 +8,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::run::Memo;
 use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
 use sim::knobs::DELAYED_APPENDS;
@@ -17,6 +18,7 @@ use sim::{
     Protocol, RunContext, Spec, Statement, StaticMajority, Survival, System, Types, VERSIONS_BEHIND, Versions,
     has_crash_models,
 };
+use std::sync::LazyLock;
 
 use self::protocol::{Method, ProtocolTest};
 use super::expectations::{CoverageGoal, Exemption, Expectations};
@@ -466,6 +468,7 @@ where
         let spec = system.spec.clone();
         let run: Box<Run> = Box::new(move |context, case, options, show| system.run_in(context, case, options, show));
         Scenario {
+            confirmations: LazyLock::new(|| Memo::shared_by(1, false)),
             about,
             expected,
             keep_going,
