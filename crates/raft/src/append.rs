@@ -1,5 +1,6 @@
 //! A follower's side of replication (Raft §5.3).
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::effects::Effects;
@@ -16,7 +17,7 @@ impl Raft {
         now: Duration,
         from: NodeId,
         previous: Position,
-        entries: &[Entry],
+        entries: Arc<[Entry]>,
         commit: Index,
         effects: &mut Effects,
     ) {
@@ -33,8 +34,8 @@ impl Raft {
         if previous.index < self.commit && entries.iter().any(|entry| self.contradicts_commit(entry.position())) {
             return self.ignore(from, Ignored::ContradictsCommit, effects);
         }
-        self.merge(entries, effects);
         let matched = entries.last().map_or(previous.index, |entry| entry.index);
+        self.merge(entries, effects);
         self.accept_through(from, matched, commit, effects);
     }
 
@@ -44,7 +45,7 @@ impl Raft {
         // Wait for the write even if nothing was new. A retransmission or a heartbeat can arrive before the first
         // append is durable, and must not acknowledge it early.
         let after = self.durability.log_wait(matched);
-        self.send(from, Body::AppendAccepted { matched }, after, effects);
+        self.send_with(from, move || Body::AppendAccepted { matched }, after, effects);
     }
 
     /// Accepts the sender as the leader of the current term. Returns false if there is another one.
@@ -80,13 +81,13 @@ impl Raft {
     /// 1. n2 receives entries 1 to 5 and acknowledges them. The leader commits 5.
     /// 2. A delayed append with entries 1 to 3 arrives and removes 4 and 5.
     /// 3. The leader crashes. Too few copies of a committed entry remain.
-    fn merge(&mut self, entries: &[Entry], effects: &mut Effects) {
+    fn merge(&mut self, entries: Arc<[Entry]>, effects: &mut Effects) {
         let Some(first_new) = entries.iter().position(|entry| !self.log.matches(entry.position())) else { return };
-        let new = &entries[first_new..];
+        let new = if first_new == 0 { entries } else { entries[first_new..].into() };
         if self.log.get(new[0].index).is_some() {
             self.truncate(new[0].index, effects);
         }
-        self.append(new.iter().cloned(), effects);
+        self.append(new, effects);
     }
 
     /// Advances the commit index, but no further than this message verified. Later entries in our log may come from a

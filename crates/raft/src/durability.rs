@@ -37,7 +37,7 @@ struct UnderWay {
 impl Durability {
     /// Creates the state after a restart: all recovered entries are durable.
     pub(crate) fn new(recovered: Index) -> Self {
-        Self { next: WriteId(1), under_way: VecDeque::new(), durable: recovered, hard_state: None }
+        Self { next: WriteId::FIRST, under_way: VecDeque::new(), durable: recovered, hard_state: None }
     }
 
     /// Returns the last index through which the current log is durable.
@@ -73,7 +73,7 @@ impl Durability {
     /// Begins a write and returns its id. `last` is the log's current last index.
     pub(crate) fn begin(&mut self, last: Index) -> WriteId {
         let write = self.next;
-        self.next = WriteId(write.0.checked_add(1).expect("invariant: fewer than 2^64 writes"));
+        self.next = write.next();
         self.under_way.push_back(UnderWay { write, covers: last });
         write
     }
@@ -112,7 +112,7 @@ impl Durability {
     /// Adds ids relative to the next one, because the number of past writes does not influence behaviour.
     pub(crate) fn digest(&self, digest: &mut Digest) {
         let Self { next, under_way, durable, hard_state } = self;
-        let age = |write: WriteId| next.0 - write.0;
+        let age = |write: WriteId| next.get() - write.get();
         digest.word(durable.0);
         digest.option(hard_state.map(age));
         digest.count(under_way.len());
@@ -187,6 +187,6 @@ mod tests {
     #[test]
     #[should_panic(expected = "expected a completion of a requested write, received w1")]
     fn a_completion_of_an_unknown_write_is_refused() {
-        Durability::new(Index::ZERO).complete(WriteId(1));
+        Durability::new(Index::ZERO).complete(WriteId::FIRST);
     }
 }

@@ -1,7 +1,7 @@
 //! The output of a step: at most one write, and a list of effects.
 
 use std::sync::Arc;
-use std::{mem, vec};
+use std::{iter, mem, vec};
 
 use crate::entry::{Entry, Payload};
 use crate::id::{Index, NodeId, RequestId, Term, WriteId};
@@ -17,6 +17,8 @@ use crate::snapshot::Snapshot;
 pub struct Effects {
     write: Option<WriteId>,
     records: Vec<Record>,
+    /// The records of the write before. A follower learns with one append that the previous one is committed.
+    earlier: Vec<Record>,
     list: Vec<Effect>,
 }
 
@@ -153,7 +155,7 @@ impl Effects {
     /// have to wait for it.
     #[must_use = "effects that are taken out but not carried out are lost"]
     pub fn drain(&mut self) -> (Option<Persist<'_>>, vec::Drain<'_, Effect>) {
-        let Self { write, records, list } = self;
+        let Self { write, records, earlier: _, list } = self;
         let persist = write.take().map(|write| Persist { write, records });
         (persist, list.drain(..))
     }
@@ -163,18 +165,20 @@ impl Effects {
         self.list.push(effect);
     }
 
+    /// Builds a frequent effect in its place. A copy of it would have to wait for the stores that have just built it.
     #[inline(always)]
-    pub(crate) fn apply(&mut self, entries: &[Entry]) {
-        if entries.len() > 1 && self.write.is_none() && self.records.len() == entries.len() {
-            self.apply_written(entries);
-        } else {
-            self.list.extend(entries.iter().cloned().map(Effect::Apply));
-        }
+    pub(crate) fn push_with(&mut self, effect: impl FnOnce() -> Effect) {
+        self.list.extend(iter::once_with(effect));
     }
 
-    /// Moves the commands out of the last write, which the host has read. That saves two atomic operations for each.
-    #[inline(never)]
-    fn apply_written(&mut self, entries: &[Entry]) {
+    /// Adds an [`Effect::Apply`] for each entry. It moves the commands out of the last write that the host has read, if that write
+    /// has them. This saves two atomic operations for each.
+    #[inline(always)]
+    pub(crate) fn apply(&mut self, entries: &[Entry]) {
+        let read = if self.write.is_none() { &mut self.records } else { &mut self.earlier };
+        if read.len() != entries.len() {
+            return self.list.extend(entries.iter().cloned().map(Effect::Apply));
+        }
         let apply = |(record, entry): (&mut Record, &Entry)| match record {
             // The write can also be that of a later burst, or of another node.
             Record::Append(Entry { payload: spare, .. }) if is_same_command(spare, &entry.payload) => {
@@ -182,10 +186,10 @@ impl Effects {
             }
             _ => Effect::Apply(entry.clone()),
         };
-        self.list.extend(self.records.iter_mut().zip(entries).map(apply));
+        self.list.extend(read.iter_mut().zip(entries).map(apply));
         // These own nothing now, and `clear` would call a destructor for each.
-        while let Some(Record::Append(Entry { payload: Payload::Noop, .. })) = self.records.last() {
-            mem::forget(self.records.pop());
+        while let Some(Record::Append(Entry { payload: Payload::Noop, .. })) = read.last() {
+            mem::forget(read.pop());
         }
     }
 
@@ -196,8 +200,9 @@ impl Effects {
 
     pub(crate) fn begin_write(&mut self, write: WriteId) {
         assert!(self.write.is_none(), "invariant: a step has at most one write");
-        // These are the records of an earlier step, already read by the host.
-        self.records.clear();
+        // These are the records of earlier steps, already read by the host.
+        self.earlier.clear();
+        mem::swap(&mut self.records, &mut self.earlier);
         self.write = Some(write);
     }
 
@@ -238,7 +243,7 @@ mod tests {
         let (own, other) = (burst([1, 2]), burst([3, 4]));
         for (written, is_read) in [(&own, true), (&other, true), (&own, false)] {
             let mut effects = Effects::new();
-            effects.begin_write(WriteId(1));
+            effects.begin_write(WriteId::FIRST);
             effects.push_entries(written);
             if is_read {
                 drop(effects.drain());
@@ -248,5 +253,21 @@ mod tests {
             assert!(list.eq(own.iter().cloned().map(Effect::Apply)));
             assert_eq!(persist.map(|persist| persist.records.len()), (!is_read).then_some(2));
         }
+    }
+
+    #[test]
+    fn commands_move_out_of_the_previous_write_while_the_next_one_is_unread() {
+        let (first, second) = (burst([1, 2]), burst([3, 4]));
+        let mut effects = Effects::new();
+        for (write, entries) in [(WriteId::FIRST, &first), (WriteId::FIRST.next(), &second)] {
+            drop(effects.drain());
+            effects.begin_write(write);
+            effects.push_entries(entries);
+        }
+        effects.apply(&first);
+        assert_eq!(effects.earlier, []);
+        let (persist, list) = effects.drain();
+        assert!(list.eq(first.into_iter().map(Effect::Apply)));
+        assert_eq!(persist.expect("a write").records, Vec::from_iter(second.into_iter().map(Record::Append)));
     }
 }

@@ -1,6 +1,7 @@
 //! The numbers of the protocol. Each has its own type, so that they cannot be confused.
 
 use std::fmt;
+use std::num::NonZeroU64;
 
 /// The identifier of a server. It never changes, and no other server ever reuses it.
 ///
@@ -75,13 +76,20 @@ impl Position {
 /// one. A new instance starts counting again, so the host must not pass it a completion meant for the previous
 /// instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct WriteId(pub(crate) u64);
+// Without the id 0, an optional id needs no tag, and each effect is a word shorter.
+pub struct WriteId(NonZeroU64);
 
 impl WriteId {
+    pub(crate) const FIRST: Self = Self(NonZeroU64::MIN);
+
+    pub(crate) fn next(self) -> Self {
+        Self(self.0.checked_add(1).expect("invariant: fewer than 2^64 writes"))
+    }
+
     /// Returns the id as a plain number, for the host's own tables and logs.
     #[must_use]
     pub const fn get(self) -> u64 {
-        self.0
+        self.0.get()
     }
 }
 

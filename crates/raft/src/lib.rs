@@ -172,6 +172,7 @@ pub use follower_reads::QuestionId;
 pub use id::{Index, NodeId, Position, RequestId, Term, WriteId};
 pub use ignored::{Ignored, IgnoredCounts};
 pub use input::Input;
+pub use log::Entries;
 pub use members::Members;
 pub use message::{Body, Message};
 pub use progress::{Mode, Progress};

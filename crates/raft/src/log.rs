@@ -1,4 +1,10 @@
 //! The log in memory.
+//!
+//! It keeps the entries in the chunks in which they came: those of one proposal, or of one append. A chunk has the type of a
+//! message's entries. So a leader sends it and a follower stores it without a copy, and a growing log moves no entry.
+
+use std::mem;
+use std::sync::Arc;
 
 use crate::digest::Digest;
 use crate::entry::Entry;
@@ -9,16 +15,47 @@ use crate::id::{Index, Position, Term};
 pub(crate) struct Log {
     /// The position before the first stored entry. All entries up to there are committed.
     base: Position,
-    entries: Vec<Entry>,
+    /// The position of the last entry, or `base`. It is cached, because each step needs it several times.
+    last: Position,
+    /// No chunk is empty.
+    chunks: Vec<Arc<[Entry]>>,
     /// The running total of bytes before each entry, and after the last one. Only differences matter. It is empty unless this node
     /// leads, because only a leader limits bytes.
     totals: Vec<u64>,
 }
 
+/// The entries that a node has in memory.
+#[derive(Clone, Copy, Debug)]
+pub struct Entries<'a> {
+    chunks: &'a [Arc<[Entry]>],
+    len: usize,
+}
+
+impl<'a> Entries<'a> {
+    /// Returns the entries in order.
+    pub fn iter(self) -> impl DoubleEndedIterator<Item = &'a Entry> + Clone {
+        self.chunks.iter().flat_map(|chunk| chunk.iter())
+    }
+
+    /// Returns the number of entries.
+    #[must_use]
+    pub fn len(self) -> usize {
+        self.len
+    }
+
+    /// Whether there is no entry.
+    #[must_use]
+    pub fn is_empty(self) -> bool {
+        self.len == 0
+    }
+}
+
 impl Log {
     /// Creates a log from checked entries: without gaps after `base`, in terms that never decrease.
     pub(crate) fn new(base: Position, entries: Vec<Entry>) -> Self {
-        Self { base, entries, totals: Vec::new() }
+        let last = entries.last().map_or(base, Entry::position);
+        let chunks = if entries.is_empty() { Vec::new() } else { vec![entries.into()] };
+        Self { base, last, chunks, totals: Vec::new() }
     }
 
     /// Returns the position before the first stored entry.
@@ -27,20 +64,24 @@ impl Log {
     }
 
     pub(crate) fn last(&self) -> Position {
-        self.entries.last().map_or(self.base, Entry::position)
+        self.last
     }
 
-    pub(crate) fn entries(&self) -> &[Entry] {
-        &self.entries
+    pub(crate) fn entries(&self) -> Entries<'_> {
+        Entries { chunks: &self.chunks, len: self.count_through(self.last.index) }
     }
 
+    #[inline(always)]
     pub(crate) fn get(&self, index: Index) -> Option<&Entry> {
-        let offset = index.0.checked_sub(self.base.index.0)?.checked_sub(1)?;
-        self.entries.get(usize::try_from(offset).ok()?)
+        self.find(index).map(|(chunk, offset)| &self.chunks[chunk][offset])
     }
 
     /// Returns the term of the entry at `index`, or of the position before the first entry.
+    #[inline]
     pub(crate) fn term_at(&self, index: Index) -> Option<Term> {
+        if index == self.last.index {
+            return Some(self.last.term);
+        }
         if index == self.base.index {
             return Some(self.base.term);
         }
@@ -59,7 +100,7 @@ impl Log {
             *total = total.saturating_add(entry.len() as u64);
             Some(*total)
         };
-        self.totals = [0].into_iter().chain(self.entries.iter().scan(0, add)).collect();
+        self.totals = [0].into_iter().chain(self.entries().iter().scan(0, add)).collect();
     }
 
     pub(crate) fn stop_counting_bytes(&mut self) {
@@ -77,11 +118,26 @@ impl Log {
         usize::try_from(total(through).saturating_sub(total(after))).unwrap_or(usize::MAX)
     }
 
-    /// Returns up to `limit` entries from `from`, or none if `from` is beyond the last entry.
-    pub(crate) fn slice(&self, from: Index, limit: usize) -> &[Entry] {
-        let start = self.count_before(from);
-        let end = start.saturating_add(limit).min(self.entries.len());
-        &self.entries[start..end]
+    /// Returns up to `limit` entries from `from`, or none if that entry is not stored.
+    pub(crate) fn slice(&self, from: Index, limit: usize) -> impl Iterator<Item = &Entry> {
+        self.pieces(from, limit).flatten()
+    }
+
+    /// Returns the entries of [`slice`](Self::slice), with one piece for each chunk.
+    #[inline]
+    pub(crate) fn pieces(&self, from: Index, mut limit: usize) -> impl Iterator<Item = &[Entry]> {
+        let (first, mut offset) = self.find(from).unwrap_or((self.chunks.len(), 0));
+        self.chunks[first..].iter().map_while(move |chunk| {
+            let rest = &chunk[mem::take(&mut offset)..];
+            let piece = &rest[..limit.min(rest.len())];
+            limit -= piece.len();
+            (!piece.is_empty()).then_some(piece)
+        })
+    }
+
+    /// Returns the chunk that begins at `from`, if there is one.
+    pub(crate) fn chunk(&self, from: Index) -> Option<&Arc<[Entry]>> {
+        self.find(from).filter(|(_, offset)| *offset == 0).map(|(chunk, _)| &self.chunks[chunk])
     }
 
     /// Returns the last position at or before `index` with a term of at most `term`. If these entries are compacted, it
@@ -91,69 +147,88 @@ impl Log {
     /// other log has only terms up to `term`, and this log only later ones. The logs cannot match there, so one reply
     /// skips a whole term.
     pub(crate) fn last_at_most(&self, index: Index, term: Term) -> Position {
-        let through_index = self.count_before(Index(index.0.saturating_add(1)));
-        let count = self.entries[..through_index].partition_point(|entry| entry.term <= term);
-        match count.checked_sub(1) {
-            Some(offset) => self.entries[offset].position(),
-            None => self.base,
-        }
+        let is_early = |entry: &Entry| entry.index <= index && entry.term <= term;
+        let early = &self.chunks[..self.chunks.partition_point(|chunk| is_early(&chunk[0]))];
+        early.last().map_or(self.base, |chunk| chunk[chunk.partition_point(is_early) - 1].position())
     }
 
-    /// Adds entries, and returns them.
+    /// Adds at least one entry.
     #[inline(always)]
-    pub(crate) fn append(&mut self, entries: impl Iterator<Item = Entry>) -> &[Entry] {
-        let (mut last, count) = (self.last(), self.entries.len());
-        self.entries.extend(entries);
-        let new = &self.entries[count..];
-        for entry in new {
+    pub(crate) fn append(&mut self, new: Arc<[Entry]>) {
+        assert!(!new.is_empty(), "invariant: no chunk is empty");
+        let mut last = self.last;
+        for entry in new.iter() {
             assert!(entry.index == last.index.next(), "invariant: the log has no gaps");
             assert!(entry.term >= last.term, "invariant: terms never decrease along the log");
             last = entry.position();
         }
+        self.last = last;
         if let Some(mut total) = self.totals.last().copied() {
             self.totals.extend(new.iter().map(|entry| {
                 total = total.saturating_add(entry.len() as u64);
                 total
             }));
         }
-        new
+        self.chunks.push(new);
     }
 
     /// Removes the entry at `from` and all later ones.
     pub(crate) fn truncate(&mut self, from: Index) {
-        assert!(self.get(from).is_some(), "invariant: a truncation starts at an existing entry");
-        let kept = self.count_before(from);
-        self.entries.truncate(kept);
-        self.totals.truncate(kept + 1);
+        let (chunk, offset) = self.find(from).expect("invariant: a truncation starts at an existing entry");
+        let kept = (offset > 0).then(|| self.chunks[chunk][..offset].into());
+        self.chunks.truncate(chunk);
+        self.chunks.extend(kept);
+        self.last = self.chunks.last().and_then(|chunk| chunk.last()).map_or(self.base, Entry::position);
+        self.totals.truncate(self.count_through(self.last.index) + 1);
     }
 
     /// Removes the entries through `index` from memory.
     pub(crate) fn compact(&mut self, index: Index) {
-        if let Some(term) = self.term_at(index) {
-            let removed = self.count_before(index.next());
-            self.entries.drain(..removed);
-            self.totals.drain(..removed.min(self.totals.len()));
-            self.base = Position { term, index };
-        }
+        let Some((chunk, offset)) = self.find(index) else { return };
+        self.totals.drain(..self.count_through(index).min(self.totals.len()));
+        self.base = self.chunks[chunk][offset].position();
+        let rest = &self.chunks[chunk][offset + 1..];
+        let kept = (!rest.is_empty()).then(|| rest.into());
+        self.chunks.splice(..=chunk, kept);
     }
 
     /// Adds every entry. This is meant for comparing states, not for every event of a long run.
     pub(crate) fn digest(&self, digest: &mut Digest) {
-        // The totals follow from the entries.
-        let Self { base, entries, totals: _ } = self;
+        // The rest follows from the entries. Their division into chunks only decides whether memory is shared.
+        let Self { base, last: _, chunks: _, totals: _ } = self;
         digest.word(base.term.0);
         digest.word(base.index.0);
-        digest.count(entries.len());
-        for entry in entries {
+        digest.count(self.entries().len());
+        for entry in self.entries().iter() {
             entry.digest(digest);
         }
     }
 
-    /// Returns the number of stored entries before `index`.
-    fn count_before(&self, index: Index) -> usize {
-        let first = self.base.index.0.saturating_add(1);
-        let count = usize::try_from(index.0.saturating_sub(first)).unwrap_or(usize::MAX);
-        count.min(self.entries.len())
+    /// Returns the place of a stored entry: the number of its chunk, and its offset there.
+    #[inline(always)]
+    fn find(&self, index: Index) -> Option<(usize, usize)> {
+        if index > self.last.index || index <= self.base.index {
+            return None;
+        }
+        // Each later chunk has at least one of the later entries. So a recent entry needs no long search, and mostly none.
+        let later = (self.last.index.0 - index.0) as usize;
+        let earliest = (self.chunks.len() - 1).saturating_sub(later);
+        if self.chunks[earliest][0].index == index {
+            return Some((earliest, 0));
+        }
+        Some(self.search(earliest, index))
+    }
+
+    /// Returns the place of a stored entry that is in the chunk `earliest`, or in a later one.
+    #[inline(never)]
+    fn search(&self, earliest: usize, index: Index) -> (usize, usize) {
+        let chunk = earliest + self.chunks[earliest + 1..].partition_point(|chunk| chunk[0].index <= index);
+        (chunk, (index.0 - self.chunks[chunk][0].index.0) as usize)
+    }
+
+    /// Returns the number of stored entries through `index`.
+    fn count_through(&self, index: Index) -> usize {
+        (index.0 - self.base.index.0) as usize
     }
 }
 
@@ -168,8 +243,8 @@ mod tests {
         Log::new(Position::ZERO, (1..).zip(terms).map(entry).collect())
     }
 
-    fn indexes(entries: &[Entry]) -> Vec<u64> {
-        entries.iter().map(|entry| entry.index.0).collect()
+    fn indexes<'a>(entries: impl Iterator<Item = &'a Entry>) -> Vec<u64> {
+        entries.map(|entry| entry.index.0).collect()
     }
 
     #[test]
@@ -216,7 +291,7 @@ mod tests {
     fn a_truncation_keeps_earlier_entries() {
         let mut log = log(&[1, 1, 3]);
         log.truncate(Index(2));
-        assert_eq!(indexes(log.entries()), [1]);
+        assert_eq!(indexes(log.entries().iter()), [1]);
         assert_eq!(log.last(), Position { term: Term(1), index: Index(1) });
     }
 
@@ -233,10 +308,10 @@ mod tests {
         log.truncate(Index(4));
         log.compact(Index(1));
         assert_eq!([bytes(&log, 0, 4), bytes(&log, 1, 3), bytes(&log, 2, 3)], [7, 7, 7]);
-        log.append([(4, 2)].into_iter().map(command));
+        log.append([command((4, 2))].into());
         assert_eq!(bytes(&log, 0, 4), 9);
         log.stop_counting_bytes();
-        log.append([(5, 30)].into_iter().map(command));
+        log.append([command((5, 30))].into());
         log.count_bytes();
         assert_eq!(bytes(&log, 3, 5), 32);
     }
@@ -246,7 +321,7 @@ mod tests {
         let mut log = log(&[1, 1, 3, 3]);
         log.compact(Index(3));
         log.compact(Index(2));
-        assert_eq!((log.base(), indexes(log.entries())), (Position { term: Term(3), index: Index(3) }, vec![4]));
+        assert_eq!((log.base(), indexes(log.entries().iter())), (Position { term: Term(3), index: Index(3) }, vec![4]));
         let table = [(9, 1, true), (3, 3, true), (2, 3, false), (3, 4, true), (4, 4, false), (3, 5, false)];
         for (term, index, matches) in table {
             assert_eq!(log.matches(Position { term: Term(term), index: Index(index) }), matches, "{term}/{index}");
@@ -254,8 +329,37 @@ mod tests {
     }
 
     #[test]
+    fn the_division_into_chunks_changes_no_answer() {
+        let whole = log(&[1, 1, 2, 2, 2, 4]);
+        let entries: Vec<Entry> = whole.entries().iter().cloned().collect();
+        for cuts in 0..32 {
+            let mut divided = log(&[]);
+            entries.chunk_by(|_, next| cuts >> (next.index.0 - 2) & 1 == 0).for_each(|new| divided.append(new.into()));
+            for (compacted, kept) in (0..=6).flat_map(|kept| (0..=kept).map(move |compacted| (compacted, kept))) {
+                let mut log = divided.clone();
+                log.compact(Index(compacted as u64));
+                entries.get(kept).into_iter().for_each(|first| log.truncate(first.index));
+                let base = entries[..compacted].last().map_or(Position::ZERO, Entry::position);
+                assert_holds(&log, base, &entries[compacted..kept]);
+            }
+        }
+    }
+
+    fn assert_holds(log: &Log, base: Position, entries: &[Entry]) {
+        assert_eq!((log.base(), log.last()), (base, entries.last().map_or(base, Entry::position)));
+        assert!(log.entries().iter().eq(entries) && log.entries().len() == entries.len(), "{log:?}");
+        for (index, number) in (0..8).flat_map(|index| (0..8).map(move |number| (Index(index), number))) {
+            let rest = entries.iter().skip_while(|entry| entry.index != index);
+            assert_eq!(log.get(index), rest.clone().next());
+            assert!(log.slice(index, number as usize).eq(rest.take(number as usize)), "{log:?}");
+            let early = entries.iter().rfind(|entry| entry.index <= index && entry.term <= Term(number));
+            assert_eq!(log.last_at_most(index, Term(number)), early.map_or(base, Entry::position));
+        }
+    }
+
+    #[test]
     #[should_panic(expected = "invariant: the log has no gaps")]
     fn an_entry_after_a_gap_is_refused() {
-        log(&[1]).append([Entry { term: Term(1), index: Index(3), payload: Payload::Noop }].into_iter());
+        log(&[1]).append([Entry { term: Term(1), index: Index(3), payload: Payload::Noop }].into());
     }
 }

@@ -22,6 +22,8 @@ pub struct Message {
 /// The content of a message. It is exhaustive on purpose: a host must encode every kind.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+// With a tag of one byte, the compiler copies messages at odd offsets, which is slow.
+#[repr(isize)]
 pub enum Body {
     /// Asks for a pre-vote: would the receiver vote for the sender in the next term (dissertation §9.6)? Neither node
     /// enters that term.

@@ -36,16 +36,16 @@ impl Raft {
             index = index.next();
             Entry { term, index, payload }
         };
-        self.append(payloads.into_iter().map(entry), effects);
+        self.append(payloads.into_iter().map(entry).collect(), effects);
         self.log.last()
     }
 
     /// Appends at least one entry.
-    pub(crate) fn append(&mut self, entries: impl Iterator<Item = Entry>, effects: &mut Effects) {
+    pub(crate) fn append(&mut self, entries: Arc<[Entry]>, effects: &mut Effects) {
         self.begin_write(effects);
-        let new = self.log.append(entries);
-        new.iter().for_each(|entry| self.configurations.append(entry));
-        effects.push_entries(new);
+        entries.iter().for_each(|entry| self.configurations.append(entry));
+        effects.push_entries(&entries);
+        self.log.append(entries);
         self.durability.extend(self.log.last().index);
     }
 
@@ -75,7 +75,7 @@ impl Raft {
 
     /// Writes a snapshot, and the entries after it once more, so that the host can remove all earlier records.
     pub(crate) fn write_snapshot(&mut self, snapshot: Snapshot, effects: &mut Effects) {
-        let entries = self.log.slice(snapshot.last.index.next(), usize::MAX).to_vec();
+        let entries = Vec::from_iter(self.log.slice(snapshot.last.index.next(), usize::MAX).cloned());
         let hard_state = self.hard_state;
         self.record(Record::Snapshot { hard_state, snapshot: snapshot.clone(), entries }, effects);
         self.durability.extend(self.log.last().index);

@@ -14,13 +14,13 @@ use crate::counters::Counters;
 use crate::digest::Digest;
 use crate::durability::Durability;
 use crate::effects::{Effect, Effects, Outcome};
-use crate::entry::{Entry, Payload};
+use crate::entry::Payload;
 use crate::error::Error;
 use crate::follower_reads::QuestionId;
 use crate::id::{Index, NodeId, Position, RequestId, Term, WriteId};
 use crate::ignored::{Ignored, IgnoredCounts};
 use crate::input::Input;
-use crate::log::Log;
+use crate::log::{Entries, Log};
 use crate::members::Members;
 use crate::message::{Body, Message};
 use crate::record::{HardState, Recovered};
@@ -221,7 +221,7 @@ impl Raft {
 
     /// Returns the entries in memory, in order. Compacted entries are missing.
     #[must_use]
-    pub fn entries(&self) -> &[Entry] {
+    pub fn entries(&self) -> Entries<'_> {
         self.log.entries()
     }
 
@@ -304,7 +304,7 @@ impl Raft {
             Body::PreVoteRequest { last } => self.on_pre_vote_request(from, last, effects),
             Body::VoteRequest { last, .. } => self.on_vote_request(now, from, last, effects),
             Body::Append { previous, entries, commit } => {
-                self.on_append(now, from, previous, &entries, commit, effects);
+                self.on_append(now, from, previous, entries, commit, effects);
             }
             Body::SnapshotPart(part) => self.on_snapshot_part(now, from, &part, effects),
             Body::Confirm { round } => self.on_confirm(now, from, round, effects),
@@ -474,9 +474,10 @@ impl Raft {
         }
         if self.applied < through {
             let count = (through.0 - self.applied.0) as usize;
-            let entries = self.log.slice(self.applied.next(), count);
-            assert!(entries.len() == count, "invariant: committed entries are in the log");
-            effects.apply(entries);
+            assert!(through <= self.log.last().index, "invariant: committed entries are in the log");
+            for entries in self.log.pieces(self.applied.next(), count) {
+                effects.apply(entries);
+            }
             self.applied = Index(self.applied.0 + count as u64);
         }
     }
@@ -495,9 +496,19 @@ impl Raft {
     /// Sends a message once the current term and vote are durable, since every message carries the sender's term. A
     /// node that revealed a term and then forgot it could vote in it again.
     pub(crate) fn send(&self, to: NodeId, body: Body, after: Option<WriteId>, effects: &mut Effects) {
-        let message = Message { term: self.term(), body };
+        self.send_with(to, || body, after, effects);
+    }
+
+    /// Like [`send`](Self::send), for a frequent message.
+    pub(crate) fn send_with(
+        &self,
+        to: NodeId,
+        body: impl FnOnce() -> Body,
+        after: Option<WriteId>,
+        effects: &mut Effects,
+    ) {
         let after = after.max(self.durability.hard_state_wait());
-        effects.push(Effect::Send { to, message, after });
+        effects.push_with(move || Effect::Send { to, message: Message { term: self.term(), body: body() }, after });
     }
 
     pub(crate) fn ignore(&mut self, from: NodeId, reason: Ignored, effects: &mut Effects) {

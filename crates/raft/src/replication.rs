@@ -188,11 +188,12 @@ impl Appender<'_> {
     fn send(&self, peer: &mut Peer, entries: Arc<[Entry]>, effects: &mut Effects) {
         let next = peer.progress.next();
         let index = next.previous();
-        let body = match self.log.term_at(index) {
+        match self.log.term_at(index) {
             Some(term) => {
                 let end = entries.last().map_or(next, |entry| entry.index.next());
                 peer.progress.sent(end);
-                Body::Append { previous: Position { term, index }, entries, commit: self.commit }
+                let body = || Body::Append { previous: Position { term, index }, entries, commit: self.commit };
+                self.emit(peer.id, body, effects);
             }
             // The entry is compacted.
             None => {
@@ -201,10 +202,16 @@ impl Appender<'_> {
                 // A follower that was down for long would otherwise fetch the snapshot from the time of its crash.
                 peer.snapshot.take_if(|outgoing| peer.contact == Contact::Lost && !outgoing.has_begun());
                 let outgoing = peer.snapshot.get_or_insert_with(|| Outgoing::new(own()));
-                Body::SnapshotPart(outgoing.snapshot.part(0, 0))
+                self.emit(peer.id, || Body::SnapshotPart(outgoing.snapshot.part(0, 0)), effects);
             }
-        };
-        let message = Message { term: self.term, body };
-        effects.push(Effect::Send { to: peer.id, message, after: self.after });
+        }
+    }
+
+    fn emit(&self, to: NodeId, body: impl FnOnce() -> Body, effects: &mut Effects) {
+        effects.push_with(|| Effect::Send {
+            to,
+            message: Message { term: self.term, body: body() },
+            after: self.after,
+        });
     }
 }

@@ -99,7 +99,7 @@ pub(crate) enum Contact {
     Lost,
 }
 
-/// The entries sent last. Followers at the same index share their allocation.
+/// The entries sent last that are no whole chunk of the log. Followers at the same index share their allocation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Batch(Arc<[Entry]>);
 
@@ -184,24 +184,29 @@ impl Leader {
 }
 
 impl Batch {
-    /// Returns up to `limit` entries of a leader's log from `from`, with up to `bytes` bytes or one longer entry.
+    /// Returns up to `limit` entries of a leader's log from `from`, with up to `bytes` bytes or one longer entry. It skips
+    /// compacted entries.
     ///
     /// A leader never changes an entry of its log, and a `Batch` belongs to one leadership. So two slices are equal if
     /// they have the same length and the same first entry.
     pub(crate) fn take(&mut self, log: &Log, from: Index, limit: usize, bytes: usize) -> Arc<[Entry]> {
-        let wanted = log.slice(from, limit);
-        let mut total = 0_usize;
-        let is_beyond = |entry: &Entry| {
-            total = total.saturating_add(entry.len());
-            total > bytes
-        };
-        let all_fit = wanted.last().is_none_or(|last| log.bytes(from.previous(), last.index) <= bytes);
-        let end = if all_fit { None } else { wanted.iter().position(is_beyond) };
-        let wanted = &wanted[..end.map_or(wanted.len(), |end| end.max(1))];
-        let is_held =
-            self.0.len() == wanted.len() && self.0.first().map(Entry::position) == wanted.first().map(Entry::position);
+        let before = from.previous().max(log.base().index);
+        let from = before.next();
+        let mut count = log.last().index.0.saturating_sub(before.0).min(limit as u64) as usize;
+        if log.bytes(before, Index(before.0 + count as u64)) > bytes {
+            let mut total = 0_usize;
+            let is_beyond = |entry: &Entry| {
+                total = total.saturating_add(entry.len());
+                total > bytes
+            };
+            count = log.slice(from, count).position(is_beyond).map_or(count, |end| end.max(1));
+        }
+        if let Some(chunk) = log.chunk(from).filter(|chunk| chunk.len() == count) {
+            return Arc::clone(chunk);
+        }
+        let is_held = self.0.len() == count && self.0.first().is_some_and(|first| first.index == from);
         if !is_held {
-            self.0 = wanted.into();
+            self.0 = log.slice(from, count).cloned().collect();
         }
         Arc::clone(&self.0)
     }
@@ -225,6 +230,17 @@ mod tests {
         assert_eq!(*batch.take(&log, Index(3), 3, 9), [entry(3), entry(4), entry(5)]);
         assert_eq!(*batch.take(&log, Index(3), 2, 9), [entry(3), entry(4)]);
         assert_eq!(*batch.take(&log, Index(6), 3, 9), []);
+    }
+
+    #[test]
+    fn a_whole_chunk_is_sent_without_a_copy() {
+        let entry = |index| Entry { term: Term(1), index: Index(index), payload: Payload::Noop };
+        let (mut log, chunk) = (log_of_leader(vec![entry(1)]), Arc::from([entry(2), entry(3)]));
+        log.append(Arc::clone(&chunk));
+        let take = |from, limit| Batch::default().take(&log, Index(from), limit, 9);
+        assert!(Arc::ptr_eq(&take(2, 9), &chunk));
+        assert_eq!(*take(2, 1), [entry(2)]);
+        assert_eq!(*take(1, 2), [entry(1), entry(2)]);
     }
 
     #[test]

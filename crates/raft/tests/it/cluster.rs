@@ -522,7 +522,7 @@ impl Cluster {
         let raft = &self.nodes[&leader].raft;
         // A late vote can elect a leader of an earlier term.
         for entry in self.ledger.applied.values().filter(|entry| entry.term < raft.term()) {
-            let held = Held::at(entry.index, raft.entries(), raft.snapshot());
+            let held = Held::at(entry.index, raft.entries().iter(), raft.snapshot());
             assert!(held.is(entry), "leader completeness of {leader}: expected {entry:?}, received {held:?}");
         }
     }
@@ -538,11 +538,11 @@ impl Cluster {
         let commit = raft.commit_index();
         assert!(commit >= commit_before, "{id} lowers its commit index");
         if raft.role() == Role::Leader && commit > commit_before {
-            let Held::Entry(entry) = Held::at(commit, raft.entries(), raft.snapshot()) else {
+            let Held::Entry(entry) = Held::at(commit, raft.entries().iter(), raft.snapshot()) else {
                 panic!("{id} commits a compacted entry");
             };
             assert_eq!(entry.term, raft.term(), "a leader commits by counting in its own term");
-            let holds = |node: &&Node| Held::at(commit, &node.disk.log, node.disk.snapshot.as_ref()).is(entry);
+            let holds = |node: &&Node| Held::at(commit, node.disk.log.iter(), node.disk.snapshot.as_ref()).is(entry);
             let holders: Vec<NodeId> = self.nodes.values().filter(holds).map(|node| node.raft.id()).collect();
             for voters in [raft.members().voters(), raft.members().outgoing()] {
                 let count = voters.iter().filter(|voter| holders.contains(voter)).count();
@@ -554,7 +554,7 @@ impl Cluster {
 
     fn check_log_matching(&self, raft: &Raft) {
         for other in self.nodes.values().map(|node| &node.raft) {
-            let first = |raft: &Raft| raft.entries().first().map_or(Index(u64::MAX), |entry| entry.index);
+            let first = |raft: &Raft| raft.entries().iter().next().map_or(Index(u64::MAX), |entry| entry.index);
             let both_have = first(raft).max(first(other));
             let [own, others] =
                 [raft, other].map(|raft| raft.entries().iter().skip_while(move |entry| entry.index < both_have));
@@ -576,11 +576,11 @@ enum Held<'a> {
 }
 
 impl<'a> Held<'a> {
-    fn at(index: Index, log: &'a [Entry], snapshot: Option<&Snapshot>) -> Self {
-        match log.binary_search_by_key(&index, |entry| entry.index) {
-            Ok(offset) => Self::Entry(&log[offset]),
-            Err(_) if snapshot.is_some_and(|snapshot| snapshot.last.index >= index) => Self::Compacted,
-            Err(_) => Self::Nothing,
+    fn at(index: Index, mut log: impl DoubleEndedIterator<Item = &'a Entry>, snapshot: Option<&Snapshot>) -> Self {
+        match log.rfind(|entry| entry.index == index) {
+            Some(entry) => Self::Entry(entry),
+            None if snapshot.is_some_and(|snapshot| snapshot.last.index >= index) => Self::Compacted,
+            None => Self::Nothing,
         }
     }
 

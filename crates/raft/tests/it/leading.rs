@@ -47,7 +47,7 @@ fn several_commands_share_one_write_and_one_append() {
     assert_eq!(output.outcome(), Outcome::Appended { index: Index(4), term: Term(1) });
     assert_eq!((output.records.len(), output.appends_to(2).len()), (3, 1));
     let commands = [1, 2, 3].map(|len| Payload::Command(vec![7; len].into()));
-    assert!(leader.raft.entries()[1..].iter().map(|entry| &entry.payload).eq(&commands));
+    assert!(leader.raft.entries().iter().skip(1).map(|entry| &entry.payload).eq(&commands));
     leader.persisted(&output);
     assert_eq!(leader.receive(2, 1, accepted(4)).applied(), [2, 3, 4]);
     assert_eq!(propose_all(&mut leader, &[]), Output::default());
@@ -206,7 +206,7 @@ fn rejections_to_agreement(leader_log: &[u64], follower_log: &[u64]) -> usize {
         }
         output = leader.receive(2, 21, answer);
         if matched(&leader, 2) == leader.raft.last_position().index.0 {
-            assert_eq!(leader.raft.entries(), follower.raft.entries());
+            assert_eq!(Vec::from_iter(leader.raft.entries().iter()), Vec::from_iter(follower.raft.entries().iter()));
             return rejection_count;
         }
     }

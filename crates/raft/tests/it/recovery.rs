@@ -26,7 +26,7 @@ fn a_restarted_node_keeps_its_term_vote_and_log() {
     let node = Driver::new(config(1, 3), disk.clone()).raft;
     assert_eq!((node.role(), node.leader()), (Role::Follower, None));
     assert_eq!((node.term(), node.voted_for()), (Term(4), Some(NodeId(3))));
-    assert_eq!((node.entries(), node.durable_index()), (disk.log.as_slice(), Index(2)));
+    assert_eq!((Vec::from_iter(node.entries().iter().cloned()), node.durable_index()), (disk.log, Index(2)));
     assert_eq!((node.commit_index(), node.applied_index()), (Index(0), Index(0)));
 }
 
@@ -74,7 +74,7 @@ fn replaying_a_journal_restores_the_written_state() {
     for record in steps.into_iter().flat_map(|step| step.records) {
         disk.replay(record).expect("the core's own records");
     }
-    assert_eq!(disk.log, node.raft.entries());
+    assert_eq!(disk.log, Vec::from_iter(node.raft.entries().iter().cloned()));
     assert_eq!(disk.hard_state, HardState { term: Term(3), voted_for: Some(NodeId(1)) });
 }
 

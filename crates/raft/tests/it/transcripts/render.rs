@@ -249,7 +249,7 @@ fn message(Message { term, body }: &Message) -> String {
         Body::PreVoteReply { granted } | Body::VoteReply { granted } => answer(*granted).to_owned(),
         Body::Append { previous, entries, commit } if entries.is_empty() => format!("prev={previous} commit={commit}"),
         Body::Append { previous, entries, commit } => {
-            format!("prev={previous} log={} commit={commit}", terms(entries))
+            format!("prev={previous} log={} commit={commit}", terms(entries.iter()))
         }
         Body::AppendAccepted { matched } => format!("matched={matched}"),
         Body::AppendRejected { previous, hint } => format!("prev={previous} hint={hint}"),
@@ -271,14 +271,16 @@ fn records(records: &[Record]) -> String {
         }
         Record::Append(entry) => format!("append={}", entry.position()),
         Record::Snapshot { snapshot, entries, .. } if entries.is_empty() => format!("snapshot={}", snapshot.last),
-        Record::Snapshot { snapshot, entries, .. } => format!("snapshot={} log={}", snapshot.last, terms(entries)),
+        Record::Snapshot { snapshot, entries, .. } => {
+            format!("snapshot={} log={}", snapshot.last, terms(entries.iter()))
+        }
     };
     records.iter().map(record).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the terms of a log, in the syntax of `recovered`.
-fn terms(entries: &[Entry]) -> String {
-    entries.iter().map(|entry| entry.term.to_string()).collect::<Vec<_>>().join(",")
+fn terms<'a>(entries: impl Iterator<Item = &'a Entry>) -> String {
+    entries.map(|entry| entry.term.to_string()).collect::<Vec<_>>().join(",")
 }
 
 fn node_state(raft: &Raft, is_up: bool) -> String {
@@ -300,7 +302,7 @@ fn node_state(raft: &Raft, is_up: bool) -> String {
         add("snapshot", &snapshot.last);
     }
     if !raft.entries().is_empty() {
-        add("log", &terms(raft.entries()));
+        add("log", &terms(raft.entries().iter()));
     }
     let founders = Members::new(raft.config().founders.clone(), Vec::new()).expect("valid voters");
     if *raft.members() != founders {
