@@ -50,10 +50,10 @@ pub fn v6_at(bytes: &[u8], at: usize) -> Result<Ipv6Addr, Error> {
 
 /// Writes an address for a socket of this family.
 pub fn write(domain: c_int, address: SocketAddr) -> Vec<u8> {
-    let head = [(domain as u16).to_ne_bytes(), address.port().to_be_bytes()].concat();
+    let head = [(domain as u16).to_ne_bytes(), address.port().to_be_bytes()];
     match address.ip() {
-        IpAddr::V4(ip) if domain == AF_INET => [&head[..], &ip.octets(), &[0; 8]].concat(),
-        ip => [&head[..], &[0; 4], &mapped(ip).octets(), &[0; 4]].concat(),
+        IpAddr::V4(ip) if domain == AF_INET => [head.as_flattened(), &ip.octets(), &[0; 8]].concat(),
+        ip => [head.as_flattened(), &[0; 4], &mapped(ip).octets(), &[0; 4]].concat(),
     }
 }
 

@@ -179,8 +179,11 @@ impl Ports {
 
 /// Chooses the socket for a packet among those that cover its address. A hash spreads senders over a group with `SO_REUSEPORT`.
 /// Otherwise the last one that was bound gets them all.
-pub fn receiver<'a>(candidates: impl Iterator<Item = (Id, &'a Endpoint)>, hash: u64) -> Option<Id> {
-    let mut best: Vec<(Id, &Endpoint)> = candidates.collect();
+pub fn receiver<'a>(mut candidates: impl Iterator<Item = (Id, &'a Endpoint)>, hash: u64) -> Option<Id> {
+    let first = candidates.next()?;
+    // Most ports have one socket, and each datagram asks.
+    let Some(second) = candidates.next() else { return Some(first.0) };
+    let mut best: Vec<(Id, &Endpoint)> = [first, second].into_iter().chain(candidates).collect();
     let rank = best.iter().map(|(_, endpoint)| endpoint.rank()).max()?;
     best.retain(|(_, endpoint)| endpoint.rank() == rank);
     best.sort_by_key(|(_, endpoint)| endpoint.serial);

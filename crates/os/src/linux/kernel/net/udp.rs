@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::c_int;
+use std::iter::repeat_n;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use libc::{AF_INET, AF_UNSPEC, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
@@ -423,13 +424,17 @@ impl Datagrams {
             }
         };
         let is_confined = from.ip().is_loopback() || (ip.is_multicast() && is_confined);
-        if !(host.owns(ip) || is_confined || (ip.is_multicast() && header.hops == 0)) {
-            base.outputs.push(Output::Packet(Packet::Datagram(datagram.clone())));
+        let leaves = !(host.owns(ip) || is_confined || (ip.is_multicast() && header.hops == 0));
+        let is_query = self.has_resolver && to == SERVER;
+        let stays = is_query || host.owns(ip) || is_broadcast(ip) || (ip.is_multicast() && loops);
+        let mut copies = repeat_n(datagram, usize::from(leaves) + usize::from(stays));
+        if leaves {
+            base.outputs.extend(copies.next().map(Packet::Datagram).map(Output::Packet));
         }
-        if self.has_resolver && to == SERVER {
-            base.looped.push_back(Packet::Datagram(datagram));
-        } else if host.owns(ip) || is_broadcast(ip) || (ip.is_multicast() && loops) {
-            self.deliver(datagram, Header { is_confined, ..header }, base);
+        match copies.next() {
+            Some(datagram) if is_query => base.looped.push_back(Packet::Datagram(datagram)),
+            Some(datagram) => self.deliver(datagram, Header { is_confined, ..header }, base),
+            None => {}
         }
         Ok(len)
     }
@@ -474,14 +479,14 @@ impl Datagrams {
             }
             Payload::Bytes(_) | Payload::Damaged => {}
         }
-        for id in receivers {
+        for (datagram, id) in repeat_n(datagram, receivers.len()).zip(receivers) {
             let udp = self.get_mut(id);
             if udp.charged <= udp.buffer() {
                 udp.charged += memory(&datagram);
                 let asks = |option| udp.endpoint.socket.options.is_on(option);
-                let has_route = to.is_ipv6() || asks(options::PACKET_INFO) || asks(options::V6_PACKET_INFO);
+                let has_route = datagram.to.is_ipv6() || asks(options::PACKET_INFO) || asks(options::V6_PACKET_INFO);
                 let wall_ns = base.time.wall_ns;
-                udp.queue.push_back(Arrived { datagram: datagram.clone(), header, wall_ns, has_route });
+                udp.queue.push_back(Arrived { datagram, header, wall_ns, has_route });
                 base.wake(id, READABLE);
             }
         }
