@@ -138,7 +138,7 @@ impl Pipeline<'_> {
         };
         let (runs, run_time) = (self.runs(scenario), run_time(self.seed_time, self.campaign.time));
         let started = Stopwatch::start();
-        let judge = || runs.resuming(|| corpus::judge(&runs, &stored));
+        let judge = || runs.resuming(&stored.case, || corpus::judge(&runs, &stored));
         let (status, outcome) = match within(move |age| age >= run_time, judge) {
             Ok(judged) => judged,
             Err(Abandoned { is_interrupted: true, .. }) => return None,

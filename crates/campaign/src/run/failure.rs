@@ -296,9 +296,12 @@ impl Failure {
         run: impl Fn(&Case) -> Result<Rerun, RunError>,
     ) -> (Failure, Option<Rerun>) {
         let _phase = self.phase(runs, "confirming");
-        let anew = || runs.recording_files(|| run(&self.stored.case));
-        let shared = runs.scenario.spec().has_boot_seeds().then(|| &*runs.scenario.confirmations);
-        let confirm = || shared.map_or_else(anew, |memo| memo.run(anew));
+        let again = || run(&self.stored.case);
+        // An application often has several such findings, and each boot can take a minute.
+        let confirm = || match self.is_of_automatic_checks() {
+            true => runs.recording_shared_files(again),
+            false => runs.recording_files(again),
+        };
         let Some((rerun, files)) = unless_interrupted(confirm) else { return (self, None) };
         self.stored.files = files;
         let Ok(rerun) = rerun else { return (self.diverged("the second was refused", TWIN_HINT), None) };

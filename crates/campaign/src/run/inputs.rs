@@ -4,12 +4,12 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Mutex;
+use std::sync::{Mutex, PoisonError};
 
 use sim::{Case, Outcome};
 
 use super::stored::RealFiles;
-use super::{Runs, StoredCase};
+use super::{Memo, Runs, StoredCase};
 use crate::scenario::Scenario;
 
 /// The most files that a warning names.
@@ -34,6 +34,19 @@ pub struct RealInputs {
     warned: Mutex<BTreeSet<String>>,
     select: Box<Select>,
     fingerprint: Box<Fingerprint>,
+}
+
+/// What the runs share that confirm the findings in an application. The first one boots anew, and the others resume from its warm-up.
+pub(crate) struct Confirmations {
+    memo: Memo,
+    /// A snapshot has the files as they were at its boot.
+    fingerprints: Mutex<BTreeMap<String, u64>>,
+}
+
+impl Default for Confirmations {
+    fn default() -> Confirmations {
+        Confirmations { memo: Memo::shared_by(2, false), fingerprints: Mutex::default() }
+    }
 }
 
 type Select = dyn Fn(BTreeSet<String>) -> Vec<String> + Send + Sync;
@@ -73,12 +86,23 @@ impl RealFiles {
 impl Runs<'_> {
     /// Makes a run, and also returns the real files that it has used.
     pub(crate) fn recording_files<T>(&self, run: impl FnOnce() -> T) -> (T, RealFiles) {
+        self.with_fingerprints(&mut BTreeMap::new(), run)
+    }
+
+    /// Does the same for a run that shares its warm-up with the [earlier confirmations](Confirmations).
+    pub(crate) fn recording_shared_files<T>(&self, mut run: impl FnMut() -> T) -> (T, RealFiles) {
+        let Confirmations { memo, fingerprints } = &*self.scenario.confirmations;
+        let known = &mut fingerprints.lock().unwrap_or_else(PoisonError::into_inner);
+        memo.run(|| self.with_fingerprints(known, &mut run))
+    }
+
+    fn with_fingerprints<T>(&self, known: &mut BTreeMap<String, u64>, run: impl FnOnce() -> T) -> (T, RealFiles) {
         let Some(real) = self.scenario.constant::<RealInputs>() else { return (run(), RealFiles::default()) };
         READ.set(Some(BTreeSet::new()));
         let outcome = run();
         let names = (real.select)(READ.take().unwrap_or_default());
-        let inputs = names.into_iter().map(|name| (name.clone(), (real.fingerprint)(&name))).collect();
-        (outcome, RealFiles { inputs, ..RealFiles::of(self.scenario) })
+        let input = |name: String| (name.clone(), *known.entry(name).or_insert_with_key(|it| (real.fingerprint)(it)));
+        (outcome, RealFiles { inputs: names.into_iter().map(input).collect(), ..RealFiles::of(self.scenario) })
     }
 
     /// Prints a line if a case was stored with other executables, libraries or copied files.

@@ -9,12 +9,13 @@ use crate::environment::{Settings, is_abandoned, show_progress};
 
 /// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
 ///
-/// A run that confirms a result shares nothing with the search, so it still notices a program that is not deterministic.
+/// A run that confirms a result does not use that of the search, so it still notices a program that is not deterministic.
 #[derive(Clone)]
 pub struct Memo {
     shared: Arc<Shared>,
     /// Whether a run adds the messages that no earlier one has had.
     records: bool,
+    is_spoilt: Arc<AtomicBool>,
 }
 
 struct Shared {
@@ -22,7 +23,6 @@ struct Shared {
     /// Whether whole runs are recorded, and not only their warm-ups.
     is_search: bool,
     content: OnceLock<Arc<dyn Any + Send + Sync>>,
-    is_spoilt: AtomicBool,
 }
 
 thread_local! {
@@ -47,9 +47,17 @@ impl Memo {
     }
 
     fn new(bytes_max: u64, is_search: bool) -> Memo {
-        let shared =
-            Shared { bytes_max, is_search, content: OnceLock::new(), is_spoilt: AtomicBool::new(bytes_max == 0) };
-        Memo { shared: Arc::new(shared), records: true }
+        let shared = Arc::new(Shared { bytes_max, is_search, content: OnceLock::new() });
+        Memo { shared, records: true, is_spoilt: Arc::new(AtomicBool::new(bytes_max == 0)) }
+    }
+
+    fn is_spoilt(&self) -> bool {
+        self.is_spoilt.load(Ordering::Relaxed)
+    }
+
+    /// Returns the same memo for a run outside of its search. A stored case that crashes must not spoil it for that search.
+    pub(crate) fn lent(&self) -> Memo {
+        Memo { is_spoilt: Arc::new(AtomicBool::new(self.is_spoilt())), ..self.without_recording() }
     }
 
     /// Returns the same memo for runs that only resume from it. Thousands of variants would fill it with ends that no run shares.
@@ -61,7 +69,8 @@ impl Memo {
     /// resume from them.
     pub(crate) fn share<T>(other: Option<&Memo>, records: bool, runs: impl FnMut() -> T) -> T {
         let own = CURRENT.with_borrow(Clone::clone).filter(|memo| memo.shared.is_search);
-        Memo { records, ..own.or_else(|| other.cloned()).unwrap_or_default() }.run(runs)
+        let other = || other.filter(|memo| !memo.is_spoilt()).map(Memo::lent);
+        Memo { records, ..own.or_else(other).unwrap_or_default() }.run(runs)
     }
 
     /// Makes a run with this memo. If that is [spoilt](Self::spoil) by the end of the run, makes it again without.
@@ -72,12 +81,11 @@ impl Memo {
                 CURRENT.set(self.0.take());
             }
         }
-        let is_spoilt = || self.shared.is_spoilt.load(Ordering::Relaxed);
-        let with_memo = (!is_spoilt()).then(|| {
+        let with_memo = (!self.is_spoilt()).then(|| {
             let _outer = Restore(CURRENT.replace(Some(self.clone())));
             run()
         });
-        with_memo.filter(|_| !is_spoilt()).unwrap_or_else(run)
+        with_memo.filter(|_| !self.is_spoilt()).unwrap_or_else(run)
     }
 
     /// Returns the content of the memo of this thread's run, if it has one. The first caller chooses the type.
@@ -103,14 +111,13 @@ impl Memo {
 
     /// Declares that this content is wrong.
     pub fn spoil() {
-        CURRENT.with_borrow(|memo| memo.iter().for_each(|memo| memo.shared.is_spoilt.store(true, Ordering::Relaxed)));
+        CURRENT.with_borrow(|memo| memo.iter().for_each(|memo| memo.is_spoilt.store(true, Ordering::Relaxed)));
     }
 
     /// Whether the real machine has cut this thread's run short: it is abandoned, or will repeat without its spoilt memo. Nothing that it
     /// has found out may outlast it.
     pub fn is_run_void() -> bool {
-        let is_spoilt = |memo: &Memo| memo.shared.is_spoilt.load(Ordering::Relaxed);
-        is_abandoned() || CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(is_spoilt))
+        is_abandoned() || CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(Memo::is_spoilt))
     }
 
     /// Tells the watchdog that a call makes progress. One call can replay all that a program has done in an earlier run.
@@ -150,6 +157,18 @@ mod tests {
         let [search, suite, confirmation] = [(1, true), (2, true), (3, false)].map(|(size, it)| Memo::new(size, it));
         let budget = || Memo::share(Some(&suite), false, Memo::budget);
         assert_eq!([search.run(budget), confirmation.run(budget), budget()], [1, 2, 2]);
+        suite.run(Memo::spoil);
+        assert_eq!(budget(), Memo::default().shared.bytes_max);
+    }
+
+    #[test]
+    fn stored_case_spoils_only_its_own_use_of_a_memo() {
+        let (suite, mut budgets) = (Memo::with_budget(1), Vec::new());
+        suite.lent().run(|| {
+            budgets.push(Memo::budget());
+            Memo::spoil();
+        });
+        assert_eq!((budgets, suite.run(Memo::budget)), (vec![1, 0], 1));
     }
 
     #[test]

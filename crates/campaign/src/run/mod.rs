@@ -36,6 +36,7 @@ pub use self::command::TestCommand;
 use self::errors::{ErrorLog, RunErrors, first_fault};
 use self::failure::accepted;
 pub use self::failure::{Failure, FailureClass};
+pub(crate) use self::inputs::Confirmations;
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
@@ -145,17 +146,17 @@ impl Runs<'_> {
         Ok((self.run_traced(case, &mut |record| records.push(record.clone()))?, records))
     }
 
-    /// Makes a run that resumes from the calm run of a suite, if the scenario has one. An application can take a minute to boot.
-    pub(crate) fn resuming<T>(&self, mut run: impl FnMut() -> T) -> T {
-        match self.scenario.constant::<SuiteMemo>() {
-            Some(memo) => memo.0.without_recording().run(run),
+    /// Makes the run of a case. If that begins as the calm run of a suite does, it resumes from there: a boot can take a minute.
+    pub(crate) fn resuming<T>(&self, case: &Case, mut run: impl FnMut() -> T) -> T {
+        match self.scenario.constant::<SuiteMemo>().filter(|_| case.mode.is_calm) {
+            Some(memo) => memo.0.lent().run(run),
             None => run(),
         }
     }
 
     /// Runs a stored case and returns its current failure.
     pub(crate) fn today(&self, stored: &StoredCase) -> Option<Failure> {
-        let outcome = unless_interrupted(|| self.resuming(|| self.run(&stored.case)))?.ok()?;
+        let outcome = unless_interrupted(|| self.resuming(&stored.case, || self.run(&stored.case)))?.ok()?;
         Failure::of(self.scenario, stored, &outcome)
     }
 

@@ -28,7 +28,7 @@ pub(crate) use self::health_check::Basis;
 pub use self::health_check::HealthCheck;
 use crate::code_coverage::Measure;
 use crate::expected::Expected;
-use crate::run::Memo;
+use crate::run::Confirmations;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
@@ -48,8 +48,7 @@ pub struct Scenario {
     accept: Option<Box<Accept>>,
     /// Those of its stored cases. A command reads them before its first run.
     known_findings: RwLock<Vec<AcceptedCase>>,
-    /// The warm-ups of the runs that have confirmed a failure. The first one has booted anew, and the others need not.
-    pub(crate) confirmations: LazyLock<Memo>,
+    pub(crate) confirmations: LazyLock<Confirmations>,
     /// Why the given seeds of another test tool would not test this value.
     pub(crate) refusal: Option<&'static str>,
 }

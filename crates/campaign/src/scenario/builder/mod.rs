@@ -8,7 +8,6 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::run::Memo;
 use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
 use sim::knobs::DELAYED_APPENDS;
@@ -468,7 +467,7 @@ where
         let spec = system.spec.clone();
         let run: Box<Run> = Box::new(move |context, case, options, show| system.run_in(context, case, options, show));
         Scenario {
-            confirmations: LazyLock::new(|| Memo::shared_by(1, false)),
+            confirmations: LazyLock::default(),
             about,
             expected,
             keep_going,
