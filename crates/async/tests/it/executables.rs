@@ -93,7 +93,7 @@ fn a_handler_can_change_the_registers_of_a_fault_or_jump_away() {
 fn frequent_calls_are_rewritten_and_act_as_before() {
     acts_as_on_linux("rewritten", "calls");
     let run = calmly(probe(&scratch("rewritten"), "code"));
-    assert_eq!(run.lines, ["n1 changed: plain 1, prefixed 0, stored 0", "n1 done"]);
+    assert_eq!(run.lines, ["n1 changed: plain 1, prefixed 0, stored 0, like Go 1, of libc 1", "n1 done"]);
 }
 
 #[test]

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! One instruction replaces another of its length, so each jump of the guest keeps its target. The `syscall` stays for them, and for a
-//! call that begins again after a signal. All other forms of a call keep their trap.
+//! call that begins again after a signal. A few [well-known functions](KNOWN_ENDINGS) are rewritten too. All other calls keep their trap.
 
 use libc::{PROT_EXEC, PROT_READ};
 
@@ -30,6 +30,16 @@ const TRAMPOLINE_LEN: usize = 32;
 /// The bytes before the end of a call that decide about it.
 type Site = [u8; 3 + PATCH_LEN + SYSCALL.len()];
 
+/// The last bytes before a frequent call that has no `mov eax, number`, and how many of them move. No jump leads into those.
+const KNOWN_ENDINGS: [(Site, usize); 3] = [
+    // Each call of Go's standard library: `mov rsi, rcx` and `mov rdi, rbx`.
+    (*b"\x89\xfa\x48\x89\xce\x48\x89\xdf\x0f\x05", 6),
+    // glibc's `syscall`, by which Rust waits for a futex: `mov r9, [rsp + 8]`.
+    (*b"\x4d\x89\xc8\x4c\x8b\x4c\x24\x08\x0f\x05", 5),
+    // Its `read` in a process with threads: `mov edi, [rsp + 8]` and `xor eax, eax`.
+    (*b"\x89\xc0\x8b\x7c\x24\x08\x31\xc0\x0f\x05", 6),
+];
+
 /// Notes a trap. Later calls from its place may jump to `kernel`, with `behind` in RCX.
 pub fn sample(number: usize, behind: usize, kernel: usize) {
     active().usage().traps += 1;
@@ -40,12 +50,12 @@ pub fn sample(number: usize, behind: usize, kernel: usize) {
 
 fn rewrite(number: usize, behind: usize, kernel: usize) -> Option<()> {
     let site: Site = pointer(behind - size_of::<Site>()).read().ok()?;
-    let (original, end) = (last_move(&site, number)?, behind - SYSCALL.len());
-    let start = end - PATCH_LEN;
+    let (original, end) = (last_move(&site, number).or_else(|| known_ending(&site))?, behind - SYSCALL.len());
+    let start = end - original.len();
     let area = TRAMPOLINES.iter().position(|page| page.abs_diff(end) < i32::MAX as usize - PAGE_LEN)?;
     // Writable or shared code belongs to a compiler in the guest, which may move it.
     let is_shared = active().regions().within(start..end).any(|(_, region)| region.is_shared);
-    if is_shared || start / PAGE_LEN != end / PAGE_LEN || pointer(start).write(MOVE).is_ok() {
+    if is_shared || start / PAGE_LEN != end / PAGE_LEN || pointer(start).write(original[0]).is_ok() {
         return None;
     }
     // `movabs rcx, behind`, `movabs r11, kernel`, `jmp r11`. A system call destroys both registers too.
@@ -53,7 +63,7 @@ fn rewrite(number: usize, behind: usize, kernel: usize) -> Option<()> {
         [original, &[0x48, 0xb9], &behind.to_le_bytes(), &[0x49, 0xbb], &kernel.to_le_bytes(), &[0x41, 0xff, 0xe3]];
     let trampoline = reserve(area)?;
     write_code(trampoline, &code.concat())?;
-    let [a, b, c, d] = (trampoline.wrapping_sub(end) as u32).to_le_bytes();
+    let [a, b, c, d] = (trampoline.wrapping_sub(start + PATCH_LEN) as u32).to_le_bytes();
     write_code(start, &[JUMP, a, b, c, d])
 }
 
@@ -67,6 +77,11 @@ fn last_move(site: &Site, number: usize) -> Option<&[u8]> {
     let is_prefix = matches!(before, [.., 0x40..=0x4f]);
     let is_whole = !is_prefix && !before.iter().any(may_reach_here);
     (is_whole && usize::from(u16::from_le_bytes([low, high])) == number).then(|| &site[before.len()..][..PATCH_LEN])
+}
+
+fn known_ending(site: &Site) -> Option<&[u8]> {
+    let (_, len) = KNOWN_ENDINGS.iter().find(|(known, _)| known == site)?;
+    Some(&site[site.len() - SYSCALL.len() - len..][..*len])
 }
 
 /// Returns the address for a new trampoline in one of the [`TRAMPOLINES`].
