@@ -73,6 +73,13 @@ fn loop_on_the_clock_starves_no_other_thread() {
 }
 
 #[test]
+fn sleep_for_no_time_lasts_for_the_timer_slack_as_on_linux() {
+    let folder = project();
+    folder.run("./flaky sleeps_for_no_time").shows(0, "ok 1");
+    folder.run(&format!("{TEST} --seeds 3 -- ./flaky sleeps_for_no_time")).shows(0, "1 test passed");
+}
+
+#[test]
 fn small_writes_are_split_only_on_request() {
     let folder = project();
     folder.run(&format!("{TEST} --seeds 100 -- ./flaky reads_once")).shows(0, "PASS");

@@ -123,6 +123,12 @@ static int polls_the_clock(void) {
     return served;
 }
 
+static int sleeps_for_no_time(void) {
+    long start_ms = now_ms();
+    for (int round = 0; round < 200; round++) usleep(0);
+    return now_ms() - start_ms >= 9;
+}
+
 static int hangs_always(void) { return pause(); }
 
 static int crashes_sometimes(void) {
@@ -143,7 +149,7 @@ static const struct {
     int (*passes)(void);
 } tests[] = {TEST(counts_too_late), TEST(waits_briefly),   TEST(waits_a_second),    TEST(reads_once),     TEST(expects_instant_delivery),
              TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf), TEST(hangs_always),
-             TEST(polls_the_clock), TEST(loses_an_update), TEST(waits_long)};
+             TEST(polls_the_clock), TEST(loses_an_update), TEST(waits_long), TEST(sleeps_for_no_time)};
 
 int main(int count, char **names) {
     int failed = 0;

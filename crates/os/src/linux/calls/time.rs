@@ -97,6 +97,7 @@ pub fn sleep(id: c_int, flags: c_int, request: Pointer, rest: Pointer) -> Result
         _ => return Err(EOPNOTSUPP),
     }
     let until = clock.deadline(request.duration_ns(1)?, is_absolute);
+    let until = with(|kernel| kernel.end_of_sleep(until));
     if wait(Wait { on: Awaited::Time, until: Some(until), breaks: Breaks::ForHandlers }) == Ending::TimedOut {
         return Ok(());
     }

@@ -7,7 +7,7 @@ use std::ffi::c_long;
 
 use self::draw::Draw;
 use super::Kernel;
-use super::base::{Choices, MILLISECOND_NS, Random};
+use super::base::{Choices, Deadline, MILLISECOND_NS, Random};
 use super::process::threads::{Awaited, Ending, ThreadId};
 use super::scheduler::Turn;
 use crate::choice::Choice;
@@ -22,6 +22,9 @@ const CALL_NS: u64 = 1_000;
 
 /// The time slice of Linux. A count of calls will not do, because a loop on the clock makes one trap in 100 µs.
 const SLICE_NS: u64 = 3 * MILLISECOND_NS;
+
+/// The default timer slack of Linux.
+const SLACK_NS: u64 = 50_000;
 
 /// A site traps at most this often within one plan, each time in another turn of a thread.
 const SITE_HITS_MAX: u32 = 3;
@@ -133,6 +136,15 @@ impl Kernel {
     /// The processors that the machine shows. With one, a test runner would start no two tests at once, and tokio only one worker.
     pub fn processor_mask(&self) -> u64 {
         if self.delays.is_some() { 0b11 } else { 0b1 }
+    }
+
+    /// On Linux, even `sleep(0)` lasts for the timer slack. Without that, a loop around it would make fifty times as many rounds here.
+    pub fn end_of_sleep(&self, mut until: Deadline) -> Deadline {
+        if self.delays.is_some() && self.machine.base.until(until) == 0 {
+            let (Deadline::Monotonic(at) | Deadline::Wall(at)) = &mut until;
+            *at += SLACK_NS;
+        }
+        until
     }
 
     pub(super) fn follow(&mut self, DelayPlan { calm_seed, site_seed, source, shown }: DelayPlan) {
