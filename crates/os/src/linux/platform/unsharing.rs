@@ -15,8 +15,8 @@ use crate::linux::kernel::files::host::RealFiles;
 use crate::linux::kernel::mm::{PAGE_LEN, Region, Space, View};
 
 /// The bits of an entry in `/proc/PID/pagemap`.
-const PRESENT_OR_SWAPPED: u64 = 3 << 62;
-const OF_FILE: u64 = 1 << 61;
+pub(super) const PRESENT_OR_SWAPPED: u64 = 3 << 62;
+pub(super) const OF_FILE: u64 = 1 << 61;
 /// The pages of a private map that move at once.
 const PIECE_PAGES: usize = 1_024;
 
