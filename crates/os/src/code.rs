@@ -148,6 +148,8 @@ pub enum Question {
     Entered(Vec<Location>),
     /// Answers the watchdog.
     Suspect(Suspect),
+    /// Asks whether a child process may take the place of the one in the node's real process. This copies so many bytes.
+    MayMove(u64),
 }
 
 /// The engine's knowledge of machine code.

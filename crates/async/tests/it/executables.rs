@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
+use std::sync::Arc;
 use std::{env, fs, thread};
 
-use sim::{End, Expansion, Faults, Hex};
+use sim::{End, Expansion, Faults, Hex, LiveTrace, Record, RunOptions};
 use squall_async::{AllReturn, Fault, Group, Item, Program, Setup, Target, Time, cluster, executable};
 
 use crate::run::{self, Run, calmly};
@@ -94,6 +95,33 @@ fn frequent_calls_are_rewritten_and_act_as_before() {
     acts_as_on_linux("rewritten", "calls");
     let run = calmly(probe(&scratch("rewritten"), "code"));
     assert_eq!(run.lines, ["n1 changed: plain 1, prefixed 0, stored 0, like Go 1, of libc 1", "n1 done"]);
+}
+
+#[test]
+fn a_busy_process_moves_to_the_process_of_its_node_and_keeps_its_memory() {
+    acts_as_on_linux("moved", "moved");
+
+    let name = format!("moved{}", process::id());
+    let words = [name.clone(), "waits".into()];
+    let program = executable("moved", scratch("moved")).nodes(1..=1).setup(move |_| Setup::new().args(&words));
+    let scenario = program.without_choices().build().with_constant(Arc::new(LiveTrace));
+    let mut threads = Vec::new();
+    let mut look = |record: &Record| {
+        if format!("{:?}", record.what).contains("hidden 1") {
+            threads.push(real_threads_beside(&name));
+        }
+    };
+    let mut options = RunOptions { trace: Some(&mut look), ..RunOptions::default() };
+    scenario.run(&run::calm_case(&scenario), &mut options).expect("the case belongs to the scenario");
+    assert_eq!(threads, [Some(2); 4], "a stub has only one");
+}
+
+/// Counts the threads of the real process in which one has this name.
+fn real_threads_beside(name: &str) -> Option<usize> {
+    let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let has_name = |thread: &PathBuf| fs::read_to_string(thread.join("comm")).is_ok_and(|it| it.trim_end() == name);
+    let mut processes = entries("/proc".into()).map(|process| Vec::from_iter(entries(process.join("task"))));
+    processes.find(|threads| threads.iter().any(has_name)).map(|threads| threads.len())
 }
 
 #[test]

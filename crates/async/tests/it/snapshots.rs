@@ -72,6 +72,9 @@ fn executable_goes_on_from_a_snapshot_with_its_processes_and_each_kind_of_memory
     for kind in ["shared_file", "private_file", "beyond_end", "shared", "segment", "memfd"] {
         assert!(resumes([kind, "family"], Memo::default()), "{kind}");
     }
+    for kind in ["shared_file", "private_file", "segment", "memfd"] {
+        assert!(resumes([kind, "busy"], Memo::default()), "{kind}");
+    }
     for (kind, status) in [("wiped", "n1 child 0"), ("droppable", "n1 child 0"), ("unforked", "n1 child 0xb")] {
         assert!(resumes([kind, "family"], Memo::default()), "{kind}");
         assert!(run::case(&scenario, &paused(&scenario, 10)).lines.iter().any(|line| line == status), "{kind}");

@@ -1,5 +1,5 @@
 // Counts in one kind of memory, on two threads of one or of several processes. The arguments are that kind, a real file to print, and
-// "alone" or "family".
+// "alone", "family" or "busy". A busy family makes so many calls that its processes move.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <pthread.h>
@@ -48,7 +48,7 @@ static long *memory(const char *kind) {
     return own;
 }
 
-static int forks;
+static int forks, is_busy;
 
 // Returns the status of a new child that maps a file, and exits with what it has inherited.
 static int inherited(long *counter) {
@@ -65,6 +65,7 @@ static void *count(void *counter) {
         usleep(2000);
         long counted = __atomic_add_fetch((long *)counter, 1, __ATOMIC_SEQ_CST);
         if (gettimeofday(&now, NULL) || pread(file, &stored, sizeof stored, 0) < 0) abort();
+        for (int call = 0; is_busy && counted % 301 == 3 && call < 6000; call++) getppid();
         if (forks && counted % 256 == 7) printf("child %#x\n", inherited(counter) & ~0x80);
         printf("%ld %ld %ld %ld %p\n", counted, stored, *view, now.tv_usec, malloc(100));
     }
@@ -76,7 +77,8 @@ int main(int argc, char **argv) {
     setlinebuf(stdout);
     if (argc != 4 || read(open(argv[2], O_RDONLY), text, sizeof text - 1) < 0) abort();
     puts(text);
-    forks = !strcmp(argv[3], "family");
+    is_busy = !strcmp(argv[3], "busy");
+    forks = is_busy || !strcmp(argv[3], "family");
     if (forks && fork()) pause();
     long *counter = memory(argv[1]);
     if (forks && strcmp(argv[1], "unforked") && fork() >= 0) count(counter);

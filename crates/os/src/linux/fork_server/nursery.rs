@@ -21,7 +21,7 @@ use std::time::Duration;
 use super::patience::{BUSY_MAX, Patience};
 use super::resident::{MemoryLimit, bytes_of_stubs};
 use super::server::{MEMORY, Order};
-use super::watchdog::Watchdog;
+use super::watchdog::{Watchdog, is_traced};
 use crate::code::{Inspector, Question};
 
 use crate::linux::host::memory::{Ended, Memory, PLACES, Place, Turn};
@@ -176,7 +176,7 @@ impl Tenant {
     }
 
     /// Replaces a question of the node by its answer.
-    fn answer(&self, message: &mut Vec<u8>, watchdog: &mut Watchdog) -> Result<(), Ended> {
+    fn answer(&self, message: &mut Vec<u8>, watchdog: &mut Watchdog, limit: Option<&MemoryLimit>) -> Result<(), Ended> {
         let question = postcard::from_bytes(message).expect("the node has marked it as a question");
         message.clear();
         match question {
@@ -188,6 +188,11 @@ impl Tenant {
             Question::Switches(file, wanted) => encode(&self.nursery.inspector.switches(file, &wanted), message),
             Question::Entered(blocks) => self.nursery.inspector.entered(blocks),
             Question::Suspect(suspect) => watchdog.judge(suspect)?,
+            Question::MayMove(bytes) => {
+                // A debugger expects the first process in the node's own.
+                let has_room = limit.is_none_or(|limit| limit.has_room(self.place, bytes));
+                encode(&(has_room && !is_traced(std::process::id())), message);
+            }
         }
         Ok(())
     }
@@ -230,7 +235,7 @@ impl Process {
     /// Returns [`Ended`] if the process ends first.
     pub fn exchange(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<(), Ended> {
         let (place, mut patience) = (self.tenant.place, Patience::default());
-        let mut excess = || self.memory_limit.as_mut()?.check(place, self.shared_bytes);
+        let excess = |limit: &mut Option<MemoryLimit>| limit.as_mut()?.check(place, self.shared_bytes);
         tuning::apply();
         place.announce();
         place.send(Turn::Engine, input, self.tenant.patience())?;
@@ -238,7 +243,7 @@ impl Process {
         loop {
             let received = place.receive(Turn::Engine, output, || {
                 self.tenant.nursery.inspector.keep_waiting();
-                let ended = excess().or_else(|| self.tenant.lose(&mut patience));
+                let ended = excess(&mut self.memory_limit).or_else(|| self.tenant.lose(&mut patience));
                 if ended.is_none() && place.is_watched() {
                     watchdog.poll(place.pid(), patience.used(), self.tenant.nursery.inspector);
                     self.tenant.nursery.inspector.show_progress();
@@ -249,11 +254,11 @@ impl Process {
             if !place.is_question() {
                 break;
             }
-            self.tenant.answer(output, &mut watchdog)?;
+            self.tenant.answer(output, &mut watchdog, self.memory_limit.as_ref())?;
             place.send(Turn::Engine, output, self.tenant.patience())?;
         }
         // A leak over many short steps never lets the engine wait for long.
-        excess().map_or(Ok(()), Err)
+        excess(&mut self.memory_limit).map_or(Ok(()), Err)
     }
 
     /// Copies the process after an [exchange](Self::exchange). Returns none if the copy would be larger than `bytes_max`, or not exact.

@@ -70,12 +70,16 @@ fn spins(suspect: Suspect) -> Ended {
     Ended::Spins(suspect)
 }
 
+/// Whether a debugger may be attached to a process.
+pub fn is_traced(pid: u32) -> bool {
+    !fs::read(format!("/proc/{pid}/status"))
+        .is_ok_and(|status| String::from_utf8_lossy(&status).contains("TracerPid:\t0\n"))
+}
+
 /// Sends `SIGTRAP` to the thread that runs the guest. A stub has only one, and the first one of a node sleeps.
 fn interrupt(pid: u32) {
     // A debugger would stop at the signal.
-    if !fs::read(format!("/proc/{pid}/status"))
-        .is_ok_and(|status| String::from_utf8_lossy(&status).contains("TracerPid:\t0\n"))
-    {
+    if is_traced(pid) {
         return;
     }
     let threads = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();

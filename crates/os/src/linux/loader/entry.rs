@@ -15,14 +15,14 @@ use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 use super::handlers::Handlers;
 use super::space::{self, END};
 use super::stepping::{self, Loop};
-use super::{breakpoints, counters, delays, frames, rewriting, vdso};
+use super::{breakpoints, counters, delays, frames, residence, rewriting, vdso};
 use crate::linux::calls::simulate_loaded;
 use crate::linux::entry::traps;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::identity::PROCESS_ID;
 use crate::linux::node::{handle_signals, kill, questions, watched, with};
 use crate::linux::platform::coroutines::{self, Delivery, Guest, Registers, VECTORS_LEN};
-use crate::linux::platform::{mailbox, signal_stack, stubs};
+use crate::linux::platform::{mailbox, moves, signal_stack, stubs};
 
 /// The length of the instruction `syscall`.
 const CALL_LEN: usize = 2;
@@ -50,6 +50,7 @@ thread_local! {
 pub fn begin(guest: Guest) -> Result<(), Error> {
     coroutines::start(PROCESS_ID, guest, leave)?;
     STACK.store(signal_stack::top(), Ordering::Relaxed);
+    moves::note_resident();
 
     traps::divert(END, on_trap)?;
     if with(|kernel| kernel.breakpoints.level) > 0 {
@@ -260,6 +261,7 @@ pub fn resume() -> ! {
     vdso::publish();
     counters::refill();
     breakpoints::rearm();
+    residence::count(stubs::selected());
     let Some(stub) = stubs::selected() else { coroutines::resume() };
     loop {
         let info = watched(stub, || coroutines::own(stubs::run));

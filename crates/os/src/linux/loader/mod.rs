@@ -10,6 +10,7 @@
 //! | `jobs` | the start of a job's program |
 //! | `entry` | the way from a trap to the kernel, and back |
 //! | `rewriting` | the way to the kernel without a trap |
+//! | `residence` | the choice of the process that needs no stub |
 //! | `handlers` | what the table of calls asks of the loader |
 //! | `processes` | the calls that start processes and programs |
 //! | `threads` | the calls that start and end threads |
@@ -36,6 +37,7 @@ mod image;
 mod jobs;
 mod machine;
 mod processes;
+mod residence;
 mod rewriting;
 mod sharing;
 mod space;

@@ -7,6 +7,7 @@
 //! | `turns` | the threads of a linked program, on one real thread |
 //! | `coroutines` | the threads of an executable, likewise |
 //! | `robust` | the mutexes that a thread holds at its end |
+//! | `moves` | the move of a process from its stub to the node's process |
 //! | `unsharing` | what a snapshot needs beyond a fork |
 //! | `spaces` | the real memory behind the address spaces of its processes |
 //! | `mappings` | the memory that shows files, and the stores to it |
@@ -23,6 +24,7 @@ mod loaded;
 pub mod mailbox;
 pub mod mappings;
 pub mod mirrors;
+pub mod moves;
 pub mod patches;
 pub mod probes;
 pub mod robust;

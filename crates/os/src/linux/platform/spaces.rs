@@ -1,4 +1,4 @@
-//! The real memory behind address spaces. That of the first process is in this real process, and each other one in a stub.
+//! The real memory behind address spaces. That of one process is in this real process, and each other one in a stub.
 
 use std::ffi::c_int;
 use std::ops::Range;
@@ -26,7 +26,7 @@ pub fn activate(space: Rc<Space>, kernel: &mut Kernel) {
 }
 
 pub(super) fn select(space: &Space) {
-    space.memory.as_deref().map_or_else(|| stubs::select(None), RealMemory::select);
+    space.memory.borrow().as_deref().map_or_else(|| stubs::select(None), RealMemory::select);
 }
 
 /// Reads from any space. Returns no bytes if some are not readable.

@@ -19,8 +19,8 @@ use super::error::{ENOMEM, Error};
 /// An address space. After `vfork`, two processes have the same.
 #[derive(Default)]
 pub struct Space {
-    /// None for the memory of the node's own real process.
-    pub memory: Option<Box<dyn RealMemory>>,
+    /// None while the first space is in the node's own real process.
+    pub memory: RefCell<Option<Box<dyn RealMemory>>>,
     usage: RefCell<Usage>,
     maps: RefCell<Maps>,
     /// Empty for a linked program.
@@ -29,7 +29,7 @@ pub struct Space {
     code: RefCell<Code>,
 }
 
-/// The pages of a space in another real process. They end with this value.
+/// The pages of a space in a real process. They end with this value.
 pub trait RealMemory {
     /// Directs all following copies and maps to these pages.
     fn select(&self);
@@ -96,7 +96,7 @@ impl Space {
     pub fn fork(&self, memory: Box<dyn RealMemory>, kernel: &mut Kernel) -> Space {
         let maps = self.maps().inherit(kernel).into();
         Space {
-            memory: Some(memory),
+            memory: Some(memory).into(),
             usage: self.usage.clone(),
             maps,
             regions: self.regions.clone(),
