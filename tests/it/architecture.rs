@@ -52,7 +52,7 @@ const RULES: [Rule; 37] = [
         outside: Only(&["crc32c", "postcard", "serde"]),
     },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
-    Rule { name: "sim", inside: &[], outside: Only(&["crc32c", "rand_chacha", "serde"]) },
+    Rule { name: "sim", inside: &[], outside: Only(&["chacha20", "crc32c", "serde"]) },
     // Checkers work for any implementation, so they know no core.
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
     // All adapters share this crate, so it knows no core. The loggers are optional.
