@@ -19,10 +19,11 @@ use self::folder::Folder;
 use tests::program::Block;
 
 #[test]
-fn all_documents_recommend_the_same_profile() {
+fn each_document_recommends_one_of_two_profiles() {
+    let profiles = [cargo::PROFILE, &cargo::profile_for_tokio()];
     for document in RUST_TUTORIALS {
         let text = read(&root().join(document));
-        assert!(text.contains(cargo::PROFILE), "{document} lacks this:\n{}", cargo::PROFILE);
+        assert!(profiles.iter().any(|it| text.contains(it)), "{document} lacks one of these:\n{}", profiles.join("\n"));
     }
 }
 
