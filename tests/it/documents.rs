@@ -77,9 +77,6 @@ fn links_and_headings_are_found_outside_of_code() {
 
 /// Returns the folder in which the links of a document start. A `document.md` is the template of a page with figures.
 fn folder_of(document: &Path) -> PathBuf {
-    if document.ends_with("bench/src/report/document.md") {
-        return root().join("docs/results");
-    }
     if document.ends_with("comparison/src/document.md") {
         return root().join("crates/lab/comparison");
     }

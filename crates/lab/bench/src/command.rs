@@ -10,26 +10,32 @@ use clap::{Parser, ValueEnum};
 
 use crate::report::{self, Report};
 use crate::suite::Bench;
-use crate::turns::Effort;
+use crate::turns::{EVENTS, Effort};
 use crate::{heartbeats, hosted, instructions, shell};
 
-/// Measures this project's code beside other code, as ratios. Without arguments, it also writes docs/results/performance.md.
+/// Measures this project's code beside other code, as ratios.
 #[derive(Parser)]
 #[command(name = "bench", bin_name = "cargo xtask bench")]
 struct Arguments {
     /// The benchmarks to run [default: all but servers]
     #[arg(value_enum, value_name = "NAME")]
     names: Vec<Bench>,
+    /// Also replace the tables of these benchmarks in docs/results/performance.md
+    #[arg(long)]
+    write: bool,
+    /// Of commands, rust and builds, run only the rows whose names contain this text
+    #[arg(long, value_name = "TEXT", conflicts_with = "write")]
+    only: Option<String>,
     /// Also write the rows to this file, as JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
-    /// The number of events and of key look-ups in each round
-    #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1_000..))]
+    /// The number of events and of key look-ups in each round; other work is scaled to it
+    #[arg(long, value_name = "N", default_value_t = EVENTS, value_parser = clap::value_parser!(u64).range(1_000..))]
     events: u64,
     /// The number of rounds
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// Compare campaigns, shrinking, hosted programs and servers with this commit
+    /// Compare commands, campaigns, shrinking, hosted programs and servers with this commit
     #[arg(long, value_name = "COMMIT")]
     before: Option<String>,
     /// Count the instructions of fixed work instead; needs valgrind
@@ -56,9 +62,8 @@ const EXIT_FAILED: u8 = 70;
 pub fn run(scenarios: &[Scenario], arguments: Vec<OsString>) -> ExitCode {
     // The nodes of hosted programs run in copies of this process. A copy does not get past this line.
     drop(heartbeats::hosted());
-    let writes_document = arguments.len() == 1;
     match Arguments::try_parse_from(arguments) {
-        Ok(arguments) => act(scenarios, &arguments, writes_document).unwrap_or_else(|why| refuse(EXIT_FAILED, &why)),
+        Ok(arguments) => act(scenarios, &arguments).unwrap_or_else(|why| refuse(EXIT_FAILED, &why)),
         Err(error) if !error.use_stderr() => {
             print!("{error}");
             ExitCode::SUCCESS
@@ -67,7 +72,7 @@ pub fn run(scenarios: &[Scenario], arguments: Vec<OsString>) -> ExitCode {
     }
 }
 
-fn act(scenarios: &[Scenario], arguments: &Arguments, writes_document: bool) -> Result<ExitCode, String> {
+fn act(scenarios: &[Scenario], arguments: &Arguments) -> Result<ExitCode, String> {
     match (&arguments.work, arguments.instructions) {
         (Some(name), _) => instructions::work(scenarios, name)?,
         (None, Some(Instructions::Record)) => instructions::record(scenarios)?,
@@ -81,24 +86,29 @@ fn act(scenarios: &[Scenario], arguments: &Arguments, writes_document: bool) -> 
         (None, None) => {
             let report = measure(scenarios, arguments)?;
             arguments.json.iter().try_for_each(|path| shell::write(path, &report.json()))?;
-            if writes_document {
-                report.write_document()?;
-            }
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs the benchmarks, and prints the table of each at once.
+/// Runs the benchmarks, and prints and writes the table of each at once.
 fn measure(scenarios: &[Scenario], arguments: &Arguments) -> Result<Report, String> {
     // As above. It reads the executable, which a count of instructions must not include.
     drop(hosted::idle_etcd());
     let benches = if arguments.names.is_empty() { Bench::usual() } else { arguments.names.clone() };
+    let inner = benches.iter().find(|bench| bench.runs_in_this_process());
+    if let Some(bench) = inner.filter(|_| arguments.write && cfg!(debug_assertions)) {
+        return Err(format!("--write: the table `{}` needs a release build of this program", bench.name()));
+    }
+    let only = arguments.only.as_deref().unwrap_or_default();
     let effort = Effort { events: arguments.events, rounds: arguments.rounds };
     let mut report = Report::default();
     for bench in benches {
-        let results = bench.measure(scenarios, arguments.before.as_deref(), effort)?;
+        let results = bench.measure(scenarios, arguments.before.as_deref(), only, effort)?;
         println!("{}\n\n{}", bench.name(), report::table(&results.rows));
+        if arguments.write {
+            report::write_to_page(&bench.name(), &results, effort)?;
+        }
         report.add(bench.name(), results);
     }
     Ok(report)
@@ -131,7 +141,7 @@ mod tests {
     #[test]
     fn usage_error_is_one_line_with_the_wrong_and_the_possible_values() {
         let unknown = refusal(&["engin"]);
-        assert!(unknown.contains("engin") && unknown.contains("[possible values: campaigns,"), "{unknown}");
+        assert!(unknown.contains("engin") && unknown.contains("[possible values: commands,"), "{unknown}");
         let too_few = refusal(&["--events", "1"]);
         assert!(too_few.contains("--events") && too_few.contains("1000"), "{too_few}");
         for text in [unknown, too_few, refusal(&["--json"]), refusal(&["--nonsense"])] {

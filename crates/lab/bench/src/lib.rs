@@ -10,13 +10,13 @@
 //! |---|---|
 //! | `command` | the command line |
 //! | `suite` | the benchmarks by name |
-//! | `report` | the results as a table, as JSON, and as `docs/results/performance.md` |
+//! | `report` | the results as a table, as JSON, and in `docs/results/performance.md` |
+//! | `waits` | whole commands and builds, with a small input and a ten times larger one |
 //! | `campaigns` | `cargo xtask fuzz` and `shrink` |
 //! | `ping_pong` | our engine beside a bare heap and `turmoil` |
 //! | `cores` | our Raft core beside two others and a bare loop |
 //! | `rings`, `ring_floor` | our ring beside sorted points with an index, and how evenly it spreads keys |
 //! | `steady` | long runs without faults: their allocations, and the cost of late events |
-//! | `builds` | the clean build of a small project |
 //! | `histories`, `history_floor`, `recording` | our search for linearizability beside a plain one |
 //! | `logs` | histories with known verdicts: generated ones, and those of other projects |
 //! | `transactions` | our analysis of isolation beside `adya`: the speed, and a test of the verdicts |
@@ -26,9 +26,9 @@
 //! | `instructions` | the recorded instruction counts that CI checks |
 //! | `callgrind` | the instructions of a program, in total and by layer |
 //! | `turns`, `row` | several sides with the same work, measured in turns, and the result |
+//! | `release` | release builds of the program `squall` |
 //! | `heap`, `shell` | an allocator that counts; files and other programs |
 
-mod builds;
 mod callgrind;
 mod campaigns;
 mod command;
@@ -42,6 +42,7 @@ mod instructions;
 mod logs;
 mod ping_pong;
 mod recording;
+mod release;
 mod report;
 mod ring_floor;
 mod rings;
@@ -52,5 +53,6 @@ mod steady;
 mod suite;
 mod transactions;
 mod turns;
+mod waits;
 
 pub use command::run;

@@ -11,6 +11,17 @@ pub(crate) struct Row {
     pub(crate) unit: Unit,
     pub(crate) ours: Sample,
     pub(crate) others: Vec<Other>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) growth: Option<Growth>,
+}
+
+/// The costs of a row, divided by those of a tenth of its input.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize)]
+pub(crate) struct Growth {
+    pub(crate) time: Sample,
+    pub(crate) memory: Sample,
+    /// The memory for the whole input.
+    pub(crate) peak_bytes: Sample,
 }
 
 /// A peer or a floor with the same work.
@@ -63,7 +74,7 @@ impl FromIterator<Row> for Results {
 impl Row {
     /// Returns a row with a value that is the same in every round, and without others.
     pub(crate) fn exact(name: String, unit: Unit, value: f64) -> Row {
-        Row { name, unit, ours: Sample::of([value]), others: Vec::new() }
+        Row { name, unit, ours: Sample::of([value]), others: Vec::new(), growth: None }
     }
 }
 
@@ -96,6 +107,7 @@ impl Unit {
             Unit::Nanoseconds if value >= 1e6 => (1e6, " ms"),
             Unit::Nanoseconds if value >= 1e4 => (1e3, " µs"),
             Unit::Nanoseconds => (1.0, " ns"),
+            Unit::Bytes if value >= 1e6 => (1e6, " MB"),
             Unit::Bytes => (1.0, " B"),
             Unit::Count => (1.0, ""),
         }

@@ -5,11 +5,15 @@ use clap::ValueEnum;
 
 use crate::row::Results;
 use crate::turns::Effort;
-use crate::{builds, campaigns, cores, heartbeats, histories, hosted, ping_pong, rings, servers, steady, transactions};
+use crate::{campaigns, cores, heartbeats, histories, hosted, ping_pong, rings, servers, steady, transactions, waits};
 
 /// A benchmark.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum Bench {
+    /// The commands of `squall`; needs GNU time, jq, curl, Redis, PostgreSQL and psycopg2
+    Commands,
+    /// Campaigns of a state machine and of a tokio program, in the profile of the tests
+    Rust,
     /// Campaigns, and the layers of an event; needs valgrind
     Campaigns,
     /// Shrinking
@@ -24,7 +28,7 @@ pub(crate) enum Bench {
     Scaling,
     /// Allocations in the steady state
     Allocations,
-    /// The clean build of a small project, beside one on turmoil
+    /// The builds of a small project, beside one on turmoil
     Builds,
     /// Our search for linearizability beside a plain search
     History,
@@ -41,7 +45,7 @@ pub(crate) enum Bench {
 }
 
 impl Bench {
-    /// The benchmarks of a run without names, which writes the document.
+    /// The benchmarks of a run without names.
     pub(crate) fn usual() -> Vec<Bench> {
         Bench::value_variants().iter().copied().filter(|bench| *bench != Bench::Servers).collect()
     }
@@ -50,14 +54,23 @@ impl Bench {
         self.to_possible_value().expect("no benchmark is hidden").get_name().to_owned()
     }
 
-    /// Runs the benchmark. Campaigns, shrinking, hosted programs and servers also run the commit `before`, if there is one.
+    /// Whether its figures depend on the profile of this program.
+    pub(crate) fn runs_in_this_process(self) -> bool {
+        use Bench::*;
+        !matches!(self, Commands | Rust | Builds | Campaigns | Shrinking | Hosted | Servers)
+    }
+
+    /// Runs the benchmark. Some also run the commit `before`, or only the rows whose names contain `only`.
     pub(crate) fn measure(
         self,
         scenarios: &[Scenario],
         before: Option<&str>,
+        only: &str,
         effort: Effort,
     ) -> Result<Results, String> {
         Ok(match self {
+            Bench::Commands => waits::of_squall(before, only, effort)?,
+            Bench::Rust | Bench::Builds => waits::of_cargo(&self.name(), only, effort)?,
             Bench::Campaigns => campaigns::fuzz(scenarios, before, effort)?,
             Bench::Shrinking => campaigns::shrink(before, effort)?,
             Bench::Engine => ping_pong::measure(effort),
@@ -73,7 +86,6 @@ impl Bench {
                 let parts = [ping_pong::allocations_row(), cores::allocations_row()];
                 parts.into_iter().chain(scenarios.iter().map(steady::allocations_row)).collect()
             }
-            Bench::Builds => builds::measure(effort.rounds)?,
             Bench::History => histories::measure(effort)?,
             Bench::Transactions => transactions::measure(effort)?,
             Bench::Async => heartbeats::measure(effort),

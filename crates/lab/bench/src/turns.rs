@@ -6,6 +6,9 @@ use std::time::Instant;
 use crate::row::{Other, Row, Sample, Unit};
 use crate::shell;
 
+/// The usual number of events in a round.
+pub(crate) const EVENTS: u64 = 1_000_000;
+
 /// The effort for each row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Effort {
@@ -42,7 +45,7 @@ pub(crate) fn row<const SIDES: usize>(name: String, rivals: &[&str], rounds: &[[
         ratio: Sample::of(rounds.iter().map(|round| round[0] / round[side])),
     };
     let ours = Sample::of(rounds.iter().map(|round| round[0]));
-    Row { name, unit: Unit::Nanoseconds, ours, others: (1..).zip(rivals).map(other).collect() }
+    Row { name, unit: Unit::Nanoseconds, ours, others: (1..).zip(rivals).map(other).collect(), growth: None }
 }
 
 /// Returns the time for one unit of work, in nanoseconds. The product of the work is dropped after the clock has

@@ -1,8 +1,8 @@
-//! Bar charts, as SVG.
+//! A bar chart, as SVG.
 
 use std::fmt::Write;
 
-use crate::row::{Profile, Row, Unit};
+use crate::row::{Profile, Unit};
 
 /// Colours that colour-blind readers can tell apart (Okabe and Ito), and a grey.
 const COLOURS: [&str; 8] = ["#0072b2", "#56b4e9", "#009e73", "#f0e442", "#e69f00", "#d55e00", "#cc79a7", "#aaaaaa"];
@@ -13,27 +13,10 @@ const BAR_LEFT: f64 = 110.0;
 const BAR_WIDTH: f64 = 560.0;
 const LINE: f64 = 18.0;
 
-/// Draws our cost beside that of the others. Each row has a scale of its own.
-pub(super) fn costs(rows: &[&Row]) -> String {
-    let (mut body, mut y) = (String::new(), 30.0);
-    for row in rows {
-        y += LINE + 8.0;
-        _ = writeln!(body, r#"<text x="12" y="{y}" font-weight="bold">{}</text>"#, row.name.replace('`', ""));
-        let others = row.others.iter().map(|other| (other.name.as_str(), other.cost.median, COLOURS[7]));
-        let sides: Vec<_> = [("ours", row.ours.median, COLOURS[0])].into_iter().chain(others).collect();
-        let highest = sides.iter().map(|(_, cost, _)| *cost).fold(0.0, f64::max);
-        for (name, cost, colour) in sides {
-            y += LINE;
-            body += &bar(y, name, [(cost / highest, colour)], &row.unit.text(cost));
-        }
-    }
-    svg("Our cost beside others: shorter is better, and each group has its own scale", &body, y)
-}
-
 /// Draws the time of one event in each scenario, divided into layers.
-pub(super) fn layers(profiles: &[&Profile]) -> String {
+pub(super) fn layers(profiles: &[Profile]) -> String {
     let total = |profile: &Profile| profile.layers_ns.iter().map(|(_, ns)| ns).sum::<f64>();
-    let highest = profiles.iter().map(|profile| total(profile)).fold(0.0, f64::max);
+    let highest = profiles.iter().map(total).fold(0.0, f64::max);
     let (mut body, mut y) = (String::new(), 36.0);
     for profile in profiles {
         y += LINE + 6.0;

@@ -1,13 +1,15 @@
-//! The results as a table, as JSON, and as `docs/results/performance.md`.
+//! The results as a table, as JSON, and in `docs/results/performance.md`.
 
 mod chart;
+mod page;
 
 use std::fmt::Write;
-use std::process::Command;
-use std::{env, thread};
 
-use crate::row::{Other, Results, Row, Unit};
+use crate::row::{Growth, Other, Results, Row, Unit};
 use crate::shell;
+use crate::turns::Effort;
+
+const PAGE: &str = "docs/results/performance.md";
 
 /// The version of the JSON.
 const FORMAT: u32 = 4;
@@ -25,64 +27,49 @@ impl Report {
         let benchmarks = self.0.iter().map(|(name, results)| (name.clone(), serde_json::json!(results)));
         format!("{:#}\n", serde_json::json!({ "format": FORMAT, "benchmarks": serde_json::Map::from_iter(benchmarks) }))
     }
+}
 
-    /// Writes the document and its charts. `document.md` has a place for the table of each benchmark, such as `{engine}`.
-    pub(crate) fn write_document(&self) -> Result<(), String> {
-        let template = shell::read(&shell::root().join("crates/lab/bench/src/report/document.md"))?;
-        let template = template.replace("{origin}", &origin());
-        let fill = |text: String, (name, results): &(String, Results)| {
-            text.replace(&format!("{{{name}}}\n"), &table(&results.rows))
-        };
-        let docs = shell::root().join("docs");
-        shell::write(&docs.join("results/performance.md"), &self.0.iter().fold(template, fill))?;
-        let charted = self.0.iter().filter(|(name, _)| ["engine", "raft"].contains(&name.as_str()));
-        let rows: Vec<&Row> = charted.flat_map(|(_, results)| &results.rows).collect();
-        shell::write(&docs.join("images/performance-costs.svg"), &chart::costs(&rows))?;
-        let profiles: Vec<_> = self.0.iter().flat_map(|(_, results)| &results.profiles).collect();
-        shell::write(&docs.join("images/performance-event.svg"), &chart::layers(&profiles))
+/// Replaces the table of a benchmark in the page, and its chart if it has one.
+pub(crate) fn write_to_page(name: &str, Results { rows, profiles }: &Results, effort: Effort) -> Result<(), String> {
+    let (path, text) = (shell::root().join(PAGE), format!("{}\n{}", table(rows), page::origin(effort)));
+    shell::write(&path, &page::with_table(&shell::read(&path)?, name, &text)?)?;
+    if profiles.is_empty() {
+        return Ok(());
     }
+    shell::write(&shell::root().join("docs/images/performance-event.svg"), &chart::layers(profiles))
 }
 
-/// Returns a sentence with the commit and the machine of this run.
-fn origin() -> String {
-    let git = Command::new("git").args(["describe", "--always", "--dirty"]).current_dir(shell::root()).output();
-    let commit = git.ok().filter(|git| git.status.success()).and_then(|git| String::from_utf8(git.stdout).ok());
-    let processors = shell::read("/proc/cpuinfo".as_ref()).unwrap_or_default();
-    let model = processors.lines().find_map(|line| line.strip_prefix("model name")?.split_once(':'));
-    format!(
-        "The figures are from commit {}, on {} with {} cores of {}.",
-        commit.as_deref().map_or("unknown", str::trim),
-        env::consts::OS,
-        thread::available_parallelism().map_or(1, usize::from),
-        model.map_or(env::consts::ARCH, |(_, model)| model.trim()),
-    )
-}
-
-/// Returns the rows in Markdown, with aligned columns for a terminal.
+/// Returns the rows in Markdown, with aligned columns for a terminal. It leaves out empty columns.
 pub(crate) fn table(rows: &[Row]) -> String {
-    let heading = ["work", "ours", "beside", "its cost", "ratio"].map(str::to_owned);
-    let columns = if rows.iter().all(|row| row.others.is_empty()) { 2 } else { heading.len() };
-    let lines: Vec<[String; 5]> = [heading].into_iter().chain(rows.iter().flat_map(cells)).collect();
+    let ours = if rows.iter().any(|row| row.growth.is_some()) { "CPU time" } else { "ours" };
+    let heading = ["work", ours, "growth", "memory", "growth", "beside", "its cost", "ratio"].map(str::to_owned);
+    let lines: Vec<Line> = [heading].into_iter().chain(rows.iter().flat_map(cells)).collect();
+    let is_used = |column: &usize| lines[1..].iter().any(|line| !line[*column].is_empty());
     let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);
     let rule = std::array::from_fn(|column| "-".repeat(width(column)));
     let mut text = String::new();
     for line in [&lines[0], &rule].into_iter().chain(&lines[1..]) {
-        for (column, cell) in line[..columns].iter().enumerate() {
-            _ = write!(text, "| {cell:<0$} ", width(column));
+        for column in (0..line.len()).filter(is_used) {
+            _ = write!(text, "| {:<1$} ", line[column], width(column));
         }
         text += "|\n";
     }
     text
 }
 
+type Line = [String; 8];
+
 /// Returns one line for each other side, or one line if there is none.
-fn cells(row: &Row) -> Vec<[String; 5]> {
-    let beside = |Other { name, cost, ratio }: &Other| {
-        [String::new(), String::new(), name.clone(), cost.text(row.unit), ratio.text(Unit::Count)]
-    };
-    let mut lines: Vec<_> = row.others.iter().map(beside).collect();
-    lines.resize(lines.len().max(1), Default::default());
-    (lines[0][0], lines[0][1]) = (row.name.clone(), row.ours.text(row.unit));
+fn cells(row: &Row) -> Vec<Line> {
+    let mut lines = vec![Line::default(); row.others.len().max(1)];
+    lines[0][..2].clone_from_slice(&[row.name.clone(), row.ours.text(row.unit)]);
+    if let Some(Growth { time, memory, peak_bytes }) = row.growth {
+        let growth = [time.text(Unit::Count), peak_bytes.text(Unit::Bytes), memory.text(Unit::Count)];
+        lines[0][2..5].clone_from_slice(&growth);
+    }
+    for (line, Other { name, cost, ratio }) in lines.iter_mut().zip(&row.others) {
+        line[5..].clone_from_slice(&[name.clone(), cost.text(row.unit), ratio.text(Unit::Count)]);
+    }
     lines
 }
 
@@ -90,29 +77,6 @@ fn cells(row: &Row) -> Vec<[String; 5]> {
 mod tests {
     use super::*;
     use crate::turns::in_turns;
-
-    #[test]
-    fn document_has_a_place_for_each_table() {
-        for bench in crate::suite::Bench::usual() {
-            assert!(include_str!("document.md").contains(&format!("\n{{{}}}\n", bench.name())), "{bench:?}");
-        }
-    }
-
-    #[test]
-    fn document_has_the_current_text() {
-        let document = shell::read(&shell::root().join("docs/results/performance.md")).expect("the document exists");
-        let mut lines = document.lines();
-        for line in include_str!("document.md").lines().filter(|line| !line.starts_with('{')) {
-            assert!(lines.any(|known| known == line), "docs/results/performance.md lacks: {line}");
-        }
-    }
-
-    #[test]
-    fn origin_names_the_commit_and_the_machine() {
-        let origin = origin();
-        assert!(origin.contains(" commit ") && origin.contains(env::consts::OS), "{origin}");
-        assert_eq!(origin.lines().count(), 1, "{origin}");
-    }
 
     fn rows() -> Vec<Row> {
         let mut rounds = [[10.0, 8.0, 20.0], [30.0, 20.0, 60.0], [20.0, 16.0, 40.0]].into_iter();

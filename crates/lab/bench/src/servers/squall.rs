@@ -6,8 +6,8 @@ use std::thread;
 
 use serde::Deserialize;
 
-use crate::shell;
 use crate::turns::{Cost, cost_of_children};
+use crate::{release, shell};
 
 /// Executables have the addresses below this one, and Squall the others.
 const GUEST_END: u64 = 0x5480_0000_0000;
@@ -37,32 +37,11 @@ impl Campaign {
 
 impl Squall {
     pub(super) fn current() -> Result<Squall, String> {
-        Squall::given("SQUALL").map_or_else(|| Squall::build(shell::root()), Ok)
+        release::current().map(Squall)
     }
 
     pub(super) fn of_commit(commit: &str) -> Result<Squall, String> {
-        Squall::given("SQUALL_BEFORE").map_or_else(|| Squall::build(&shell::sources_of(commit)?), Ok)
-    }
-
-    #[expect(clippy::disallowed_methods, reason = "the variable only saves a build")]
-    fn given(variable: &str) -> Option<Squall> {
-        std::env::var_os(variable).map(|path| Squall(path.into()))
-    }
-
-    fn build(sources: &Path) -> Result<Squall, String> {
-        let mut cargo = Command::new("cargo");
-        cargo.args([
-            "build",
-            "--release",
-            "--locked",
-            "--package",
-            "cargo-squall",
-            "--bin",
-            "squall",
-            "--target-dir",
-            "target",
-        ]);
-        shell::run(cargo.current_dir(sources)).map(|()| Squall(sources.join("target/release/squall")))
+        release::of_commit(commit).map(Squall)
     }
 
     pub(super) fn fuzz(&self, file: &Path, seeds: u64, jobs: usize) -> Result<Campaign, String> {
