@@ -6,6 +6,7 @@
 //! | `recorded` | events as operations of a model |
 //! | `multi_register` | registers that one operation uses together |
 //! | `growing_set` | a set without removals, which needs no search |
+//! | `unique_writes` | a register without repeated values, which needs no search if it is linearizable |
 //! | `call` | one operation on an object |
 
 mod call;
@@ -13,6 +14,7 @@ mod growing_set;
 mod multi_register;
 mod object;
 mod recorded;
+mod unique_writes;
 
 use std::collections::BTreeMap;
 

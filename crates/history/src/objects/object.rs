@@ -65,6 +65,7 @@ impl<M: Recorded> Object<M> {
     pub(super) fn judge(&self, before: Place) -> Judged {
         match M::shortcut(&self.calls) {
             Some(shortcut) => (shortcut.refute)(&self.calls, before).map_or(Judged::Linearizable, Judged::Refuted),
+            None if M::are_plainly_linearizable(&self.calls) => Judged::Linearizable,
             None => self.search(before).1,
         }
     }
@@ -180,8 +181,9 @@ fn plain<M: Recorded>(text: String) -> String {
 
 #[cfg(test)]
 mod tests {
+    use oracle::linearizability::model::register;
     use oracle::linearizability::model::set::Operation;
-    use oracle::linearizability::{Model, Output, Set};
+    use oracle::linearizability::{Model, Output, Register, Set};
     use sim::mix;
 
     use super::*;
@@ -214,6 +216,44 @@ mod tests {
             open[client as usize] = Some((object.invoke(Client::Number(client), operation, place), output));
         }
         object
+    }
+
+    /// Returns a history of four clients. Each read finds one of the last three values, even that of a later or rejected write.
+    fn random_register(seed: u64) -> Object<Register<String>> {
+        let write = |value: u64| register::Operation::Write(value.to_string());
+        let (mut object, mut open, mut last) = (Object::new(None, String::new(), vec![write(0)]), [None; 4], 0_u64);
+        for number in 1..24 {
+            let draw = |label: u64, end: u64| mix(mix(seed, number.into()), label) % end;
+            let (client, place) = (draw(0, 4), Place { number, ..Place::default() });
+            let Some(call) = open[client as usize].take() else {
+                let writes = draw(1, 2) == 0;
+                last += u64::from(writes);
+                let operation = if writes { write(last) } else { register::Operation::Read };
+                open[client as usize] = Some(object.invoke(Client::Number(client), operation, place));
+                continue;
+            };
+            let found = (last + u64::from(draw(2, 32) == 0)).saturating_sub(draw(3, 3));
+            let answer = match (draw(4, 16), object.operation_mut(call)) {
+                (0, _) => Answer::Rejected,
+                (1 | 2, _) => Answer::Unknown,
+                (_, register::Operation::Read) => Answer::Returned(Output::Found(Some(found.to_string()))),
+                _ => Answer::Returned(Output::Done),
+            };
+            object.answer(call, answer, place);
+        }
+        object
+    }
+
+    #[test]
+    fn unique_writes_have_the_verdict_of_the_search() {
+        let mut valid = 0;
+        for seed in 0..10_000 {
+            let object = random_register(seed);
+            let is_valid = matches!(object.search(Place::END).1, Judged::Linearizable);
+            assert_eq!(Register::are_plainly_linearizable(&object.calls), is_valid, "seed {seed}");
+            valid += u32::from(is_valid);
+        }
+        assert!((2_000..8_000).contains(&valid), "{valid}");
     }
 
     #[test]

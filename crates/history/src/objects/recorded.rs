@@ -7,8 +7,8 @@ use oracle::linearizability::{Answer, Counter, Lock, Map, Model, Output, Queue, 
 use serde_json::Value;
 
 use super::call::{Call, Shortcut};
-use super::growing_set;
 use super::multi_register::{Access, Accesses, MultiRegister, Results};
+use super::{growing_set, unique_writes};
 use crate::error::Cause;
 use crate::event::{Dialect, Event, Kind, is_word, name};
 use crate::options::{self, Options};
@@ -39,6 +39,11 @@ pub(crate) trait Recorded: Model {
     /// Returns a way to judge these calls without a search.
     fn shortcut(_: &[Call<Self>]) -> Option<Shortcut<Self>> {
         None
+    }
+
+    /// Whether these calls are linearizable for a reason that is cheaper than a search. `false` is always correct.
+    fn are_plainly_linearizable(_: &[Call<Self>]) -> bool {
+        false
     }
 
     /// Returns the end of an operation.
@@ -92,6 +97,10 @@ impl Recorded for Register<String> {
 
     fn unmet(operation: &Self::Operation) -> Option<Output<String>> {
         matches!(operation, register::Operation::Swap { .. }).then_some(Output::Held(false))
+    }
+
+    fn are_plainly_linearizable(calls: &[Call<Self>]) -> bool {
+        unique_writes::are_linearizable(calls)
     }
 }
 
