@@ -16,20 +16,27 @@ lists: dict[int, list[int]] = defaultdict(list)
 def operation(number: int) -> tuple[str, Any]:
     if MODEL == "register":
         return ("read", None) if draw(2) else ("write", number)
+    if MODEL == "cas-register":
+        swap = "cas", [draw(5), draw(5)]
+        return [("read", None), ("write", draw(5)), swap][draw(3)]
     # As in Jepsen, new keys replace old ones. Otherwise the file would grow faster than its operations.
     keys = {number // 30 + draw(10) for _ in range(1 + draw(4))}
     return "txn", [["r", k, None] if draw(2) else ["append", k, number] for k in keys]
 
 
-def result(name: str, value: Any) -> Any:
+def response(name: str, value: Any) -> tuple[str, str, Any]:
     global register
-    if name == "write":
-        register = value
+    if name == "read":
+        return "ok", name, register
+    if name == "cas" and register != value[0]:
+        return "fail", name, value
     if name != "txn":
-        return register
+        register = value[1] if name == "cas" else value
+        return "ok", name, value
     for kind, key, number in value:
         lists[key] += [number] * (kind == "append")
-    return [[kind, key, lists[key][:] if kind == "r" else n] for kind, key, n in value]
+    found = [[kind, key, lists[key][:] if kind == "r" else n] for kind, key, n in value]
+    return "ok", name, found
 
 
 def log(client: int, kind: str, name: str, value: Any) -> None:
@@ -38,15 +45,15 @@ def log(client: int, kind: str, name: str, value: Any) -> None:
 
 # An operation is invoked, takes effect and gets its response in three steps, so those of the clients overlap.
 invoked: dict[int, tuple[str, Any]] = {}
-served: dict[int, tuple[str, Any]] = {}
+served: dict[int, tuple[str, str, Any]] = {}
 begun = 0
 while begun < OPERATIONS or invoked or served:
     client = draw(CLIENTS)
     if client in served:
-        log(client, "ok" if draw(1000) else "info", *served.pop(client))
+        kind, name, value = served.pop(client)
+        log(client, kind if draw(1000) else "info", name, value)
     elif client in invoked:
-        name, value = invoked.pop(client)
-        served[client] = name, result(name, value)
+        served[client] = response(*invoked.pop(client))
     elif begun < OPERATIONS:
         invoked[client] = operation(begun)
         log(client, "invoke", *invoked[client])
