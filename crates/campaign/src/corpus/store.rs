@@ -168,7 +168,9 @@ impl CaseStore<'_> {
             let Ok(other) = read(&path) else { continue };
             // The case of another command may show another bug with that command.
             let has_other_command = other.command.is_some() && other.command != stored.command;
-            if path == first || path != own && (has_other_command || similarity(&other) != key) {
+            // All races of a campaign have one key. To run each of them for each other would take quadratic time.
+            let is_other_incident = failure_key.incident().is_some() && have_other_symptoms(&other, stored);
+            if path == first || path != own && (has_other_command || is_other_incident || similarity(&other) != key) {
                 continue;
             }
             // Similar cases can still have different failures: one log lost an entry, another has it twice.
@@ -197,6 +199,12 @@ struct SimilarCase {
     path: PathBuf,
     stored: StoredCase,
     failure: Failure,
+}
+
+/// Whether both cases have recorded a symptom, and these differ.
+fn have_other_symptoms(one: &StoredCase, other: &StoredCase) -> bool {
+    let [one, other] = [one, other].map(|stored| Some(stored.found.as_ref()?.causes.as_ref()?.symptom));
+    one.zip(other).is_some_and(|(one, other)| one != other)
 }
 
 #[cfg(feature = "cli")]
