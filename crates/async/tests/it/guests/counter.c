@@ -65,7 +65,7 @@ static void *count(void *counter) {
         usleep(2000);
         long counted = __atomic_add_fetch((long *)counter, 1, __ATOMIC_SEQ_CST);
         if (gettimeofday(&now, NULL) || pread(file, &stored, sizeof stored, 0) < 0) abort();
-        for (int call = 0; is_busy && counted % 301 == 3 && call < 6000; call++) getppid();
+        for (int call = 0; is_busy && counted % 301 == 3 && call < 12000; call++) getppid();
         if (forks && counted % 256 == 7) printf("child %#x\n", inherited(counter) & ~0x80);
         printf("%ld %ld %ld %ld %p\n", counted, stored, *view, now.tv_usec, malloc(100));
     }

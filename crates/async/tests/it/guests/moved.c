@@ -14,7 +14,7 @@
 
 #define BOTH (PROT_READ | PROT_WRITE)
 #define PAGE 4096
-#define SPARSE_LEN (1L << 30)
+#define SPARSE_LEN (64L << 20)
 
 static char *sparse, *hidden, *shared, *own_file, *of_file, *real_file;
 static int file;

@@ -27,7 +27,7 @@ impl MemoryLimit {
 
     /// Whether the node stays far below the limit with a copy of so many bytes. The guest must not fail for memory of Squall.
     pub fn has_room(&self, place: &Place, bytes: u64) -> bool {
-        !exceeds(place.own_pid().load(Ordering::Acquire), 0, (self.bytes / 2).saturating_sub(bytes))
+        !exceeds(place.own_pid().load(Ordering::Acquire), 0, (self.bytes / 4).saturating_sub(bytes))
     }
 
     /// Returns the end of the node, if a measurement is due and finds too much. Snapshots can share `shared_bytes` with the node.

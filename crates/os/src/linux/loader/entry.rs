@@ -24,6 +24,9 @@ use crate::linux::node::{handle_signals, kill, questions, watched, with};
 use crate::linux::platform::coroutines::{self, Delivery, Guest, Registers, VECTORS_LEN};
 use crate::linux::platform::{mailbox, moves, signal_stack, stubs};
 
+/// The number of the exception.
+const PAGE_FAULT: usize = 14;
+
 /// The length of the instruction `syscall`.
 const CALL_LEN: usize = 2;
 
@@ -194,6 +197,9 @@ fn suspend(info: [u64; 16], fs: usize, save_registers: impl FnOnce(&mut Guest)) 
             for register in [libc::REG_ERR, libc::REG_TRAPNO, libc::REG_CR2] {
                 guest.registers[register] = 0;
             }
+        } else if guest.registers[libc::REG_TRAPNO] != PAGE_FAULT {
+            // It is left from an earlier one, perhaps of another guest.
+            guest.registers[libc::REG_CR2] = 0;
         }
     };
     if mailbox::is_stub() {
@@ -228,6 +234,7 @@ extern "C" fn on_call() -> ! {
         Err(Error::Restart) => guest.registers[REG_RIP] -= CALL_LEN,
         result => guest.registers[REG_RAX] = result.unwrap_or_else(Error::register),
     });
+    residence::count_call();
     leave()
 }
 
@@ -261,7 +268,6 @@ pub fn resume() -> ! {
     vdso::publish();
     counters::refill();
     breakpoints::rearm();
-    residence::count(stubs::selected());
     let Some(stub) = stubs::selected() else { coroutines::resume() };
     loop {
         let info = watched(stub, || coroutines::own(stubs::run));

@@ -1,26 +1,35 @@
 //! Chooses the process that lives in the node's own real process. Its calls are many times cheaper than those of a stub.
 //!
 //! A command mostly starts the program that does the work, as `npm`, `go test` and wrapper scripts do. So a process
-//! [moves in](crate::linux::platform::moves) once its stub has cost more than the move will. The moment depends on the real machine, and no
-//! guest can notice it.
+//! [moves in](crate::linux::platform::moves) once its stub has cost about as much as the move will. No guest should notice a move. In case
+//! one does, only the model decides the moment, so that each run of a case has the same one.
 
 use std::cell::Cell;
 
-use crate::code::Question;
-use crate::linux::node::questions;
-use crate::linux::platform::moves::Move;
+use libc::PROT_WRITE;
 
-/// The cost of a move without any pages, in round trips to a stub. The copy of a page counts as one more, and takes half as long.
+use crate::code::Question;
+use crate::linux::kernel::mm::PAGE_LEN;
+use crate::linux::node::{questions, with};
+use crate::linux::platform::mappings::active;
+use crate::linux::platform::moves::Move;
+use crate::linux::platform::stubs;
+
+/// The cost of a move without any pages, in round trips to a stub.
 const COST_MIN: usize = 2_000;
+
+/// This many writable pages cost one more. The copy of a page takes half a round trip, and only some are written.
+const PAGES_PER_CALL: usize = 4;
 
 /// A process with more pages stays in its stub. A higher lead would also keep the next process waiting.
 const LEAD_MAX: usize = 1 << 17;
 
-/// A majority vote, in which each return to a guest counts for its real process.
+/// A majority vote, in which each system call counts for its process.
 #[derive(Clone, Copy)]
 struct Vote {
-    stub: Option<u32>,
-    /// Its returns, less those of all others.
+    /// None stands for the one that needs no stub.
+    process: Option<u32>,
+    /// Its calls, less those of all others.
     lead: usize,
     /// The lead at which a move may be worth its cost.
     needed: usize,
@@ -31,33 +40,37 @@ thread_local! {
 }
 
 impl Vote {
-    const fn new(stub: Option<u32>) -> Vote {
-        Vote { stub, lead: 0, needed: COST_MIN }
+    const fn new(process: Option<u32>) -> Vote {
+        Vote { process, lead: 0, needed: COST_MIN }
     }
 }
 
-/// Counts a return to the running guest, which is in this stub or in none. The guest may have moved afterwards.
-pub fn count(stub: Option<u32>) {
-    let mut vote = VOTE.get();
-    if stub.is_some() && stub == vote.stub {
+/// Counts a system call of the running guest, which may have moved afterwards.
+pub fn count_call() {
+    let (mut vote, process) = (VOTE.get(), stubs::selected().map(|_| with(|kernel| kernel.process.ties.id)));
+    if process.is_some() && process == vote.process {
         vote.lead = LEAD_MAX.min(vote.lead + 1);
     } else if vote.lead > 0 {
         vote.lead -= 1;
     } else {
-        vote = Vote::new(stub);
+        vote = Vote::new(process);
     }
     VOTE.set(if vote.lead < vote.needed { vote } else { consider_move(vote) });
 }
 
 #[cold]
 fn consider_move(vote: Vote) -> Vote {
-    let refused = Vote { needed: usize::MAX, ..vote };
-    let Some(planned) = Move::plan() else { return refused };
-    let cost = COST_MIN + planned.cost();
+    let cost = COST_MIN + writable_pages() / PAGES_PER_CALL;
     if vote.lead < cost {
-        // Each plan walks all pages, and the process may go on growing.
-        return Vote { needed: cost + cost / 4, ..vote };
+        return Vote { needed: cost, ..vote };
     }
-    let is_allowed = questions::ask(&Question::MayMove(planned.len() as u64));
-    if is_allowed && planned.carry_out().is_ok() { Vote::new(None) } else { refused }
+    let planned = Move::plan().filter(|it| questions::ask(&Question::MayMove(it.len_max() as u64)));
+    if planned.is_some_and(|it| it.carry_out().is_ok()) { Vote::new(None) } else { Vote { needed: usize::MAX, ..vote } }
+}
+
+fn writable_pages() -> usize {
+    let space = active();
+    let regions = space.regions();
+    let own = regions.from(0).filter(|(_, region)| !region.is_shared && region.access & PROT_WRITE != 0);
+    own.map(|(addresses, _)| addresses.len() / PAGE_LEN).sum()
 }

@@ -6,7 +6,7 @@
 //!                                                              jmp kernel
 //! ```
 //!
-//! One instruction replaces another of its length, so each jump of the guest keeps its target. The `syscall` stays for them, and for a
+//! No jump of the guest leads into the replaced bytes, so each keeps its target. The `syscall` stays for them, and for a
 //! call that begins again after a signal. A few [well-known functions](KNOWN_ENDINGS) are rewritten too. All other calls keep their trap.
 
 use libc::{PROT_EXEC, PROT_READ};

@@ -51,7 +51,8 @@ pub fn mirrored_bytes(pid: u32) -> Option<u64> {
 
 /// Each map begins with its line of `/proc/PID/maps`, and ends with its flags.
 fn are_all_copied(maps: &str) -> bool {
-    let (mut lines, is_executable) = (maps.lines(), maps.contains(&format!("\n{CLOCKS:x}-")));
+    let clocks = format!("{CLOCKS:x}-");
+    let (mut lines, is_executable) = (maps.lines(), maps.lines().any(|line| line.starts_with(&clocks)));
     while let Some(map) = lines.next() {
         let flags = lines.find_map(|line| line.strip_prefix("VmFlags:"));
         if !flags.is_some_and(|flags| is_copied(map, flags, is_executable)) {
@@ -85,6 +86,12 @@ mod tests {
 
     use super::*;
     use crate::linux::platform::mirrors;
+
+    #[test]
+    fn executable_whose_processes_are_all_in_stubs_is_copied() {
+        let clocks = format!("{CLOCKS:x}-{:x} rw-s 00000000 00:01 7 {MIRROR} (deleted)", CLOCKS + 4_096);
+        assert!(are_all_copied(&format!("{clocks}\nVmFlags: rd wr sh\n")));
+    }
 
     #[test]
     fn size_has_the_used_pages_of_the_heap_and_of_mirrors() {

@@ -1,4 +1,4 @@
-//! The questions about machine code, in the middle of a step. They take no virtual time.
+//! The questions to the engine in the middle of a step. They take no virtual time.
 
 use std::sync::{Mutex, PoisonError};
 

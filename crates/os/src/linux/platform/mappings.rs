@@ -82,7 +82,10 @@ pub fn allow_store(address: usize) -> bool {
     let mut maps = space.maps();
     let page = maps.page(address - address % PAGE_LEN).filter(|page| page.access != page.clean_access());
     let Some(page) = page else { return false };
-    maps.dirty.push(page.start);
+    // A copy to a stub comes here for each of its pages, and each entry becomes a write.
+    if !maps.dirty.contains(&page.start) {
+        maps.dirty.push(page.start);
+    }
     IS_DIRTY.store(true, Ordering::Relaxed);
     protect(&page, page.access).is_ok()
 }

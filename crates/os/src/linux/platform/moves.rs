@@ -26,8 +26,6 @@ const MOVED: [Range<usize>; 2] = [0..CLOCKS, CLOCKS + PAGE_LEN..GUEST_END];
 
 /// One read of `/proc/PID/pagemap` covers this many pages.
 const SCANNED_PAGES: usize = 4_096;
-/// A look at this many pages takes as long as the copy of one.
-const LOOKS_PER_COPY: usize = 512;
 
 thread_local! {
     /// The space whose memory is in the node's process.
@@ -62,7 +60,7 @@ struct Mapping {
     source: Source,
     /// The position in the source.
     at: usize,
-    written_pages: usize,
+    has_written_pages: bool,
 }
 
 enum Source {
@@ -100,20 +98,14 @@ impl Move {
         None
     }
 
-    /// The bytes that it copies.
-    pub fn len(&self) -> usize {
-        self.mappings.iter().map(|it| it.written_pages * PAGE_LEN).sum()
-    }
-
-    /// Its time, in copies of a page.
-    pub fn cost(&self) -> usize {
-        let written = self.mappings.iter().filter(|it| it.written_pages > 0);
-        written.map(|it| it.written_pages + it.addresses.len() / PAGE_LEN / LOOKS_PER_COPY).sum()
+    /// The most bytes that it copies. They include the pages that the guest has only read, which `pagemap` cannot tell from written ones.
+    pub fn len_max(&self) -> usize {
+        self.mappings.iter().filter(|it| it.has_written_pages).map(|it| it.addresses.len()).sum()
     }
 
     /// After an error, the active space is still in its stub.
     pub fn carry_out(self) -> Result<(), Error> {
-        let space = active();
+        let (space, pagemap) = (active(), Host.open(&format!("/proc/{}/pagemap", self.stub))?);
         if let Some(resident) = RESIDENT.with_borrow(Weak::upgrade) {
             stubs::select(None);
             let stub = Stub::fork();
@@ -123,13 +115,12 @@ impl Move {
         }
         vacate();
         let memory = Box::new(Resident);
-        let pagemap = Host.open(&format!("/proc/{}/pagemap", self.stub))?;
-        self.mappings.iter().try_for_each(|mapping| mapping.repeat(&*pagemap))?;
         // SAFETY: the arguments are numbers. No other setting of a real process is visible to its guest.
         unsafe {
             let is_off = stubs::call(libc::SYS_prctl, [libc::PR_GET_THP_DISABLE as usize, 0, 0, 0, 0, 0])?;
             call_here(libc::SYS_prctl, [libc::PR_SET_THP_DISABLE as usize, is_off & 1, is_off & !1, 0, 0, 0])?;
         }
+        self.mappings.iter().try_for_each(|mapping| mapping.repeat(&*pagemap))?;
         memory.select();
         space.memory.replace(Some(memory));
         note_resident();
@@ -152,12 +143,10 @@ impl Mapping {
             _ if name.ends_with(" (deleted)") => return None,
             _ => Source::File(name.to_owned()),
         };
-        let mut written_pages = 0;
+        let mut has_written_pages = false;
         let flags = loop {
             match lines.next()?.split_once(':')? {
-                ("Anonymous" | "Swap", size) => {
-                    written_pages += size.strip_suffix("kB")?.trim().parse::<usize>().ok()? * 1_024 / PAGE_LEN;
-                }
+                ("Anonymous" | "Swap", size) => has_written_pages |= size.trim() != "0 kB",
                 ("VmFlags", flags) => break flags,
                 _ => {}
             }
@@ -174,7 +163,7 @@ impl Mapping {
             sharing: if is_shared { MAP_SHARED } else { MAP_PRIVATE },
             at: if matches!(source, Source::Zeros) { 0 } else { hex(at)? },
             source,
-            written_pages: if is_shared { 0 } else { written_pages },
+            has_written_pages: has_written_pages && !is_shared,
         })
     }
 
@@ -195,7 +184,7 @@ impl Mapping {
         let protection = |access: c_int| [start, len, access as usize, 0, 0, 0];
         // SAFETY: the addresses belong to the guest, and both processes end with the protection that it has asked for.
         unsafe {
-            if self.written_pages == 0 {
+            if !self.has_written_pages {
                 return call_here(libc::SYS_mmap, map(self.access));
             }
             call_here(libc::SYS_mmap, map(PROT_READ | PROT_WRITE))?;

@@ -1,4 +1,4 @@
-//! The real processes that hold the memory of a guest's further processes.
+//! The real processes that hold the memory of a guest's processes, apart from the one in the node's own.
 //!
 //! A *stub* is a real fork, so the real kernel copies pages on demand, and keeps shared maps shared. It has no model of its own. It runs
 //! its guest until a trap, and copies and maps memory on request.
