@@ -42,7 +42,8 @@ pub(crate) fn write_to_page(name: &str, Results { rows, profiles }: &Results, ef
 /// Returns the rows in Markdown, with aligned columns for a terminal. It leaves out empty columns.
 pub(crate) fn table(rows: &[Row]) -> String {
     let ours = if rows.iter().any(|row| row.growth.is_some()) { "CPU time" } else { "ours" };
-    let heading = ["work", ours, "growth", "memory", "growth", "beside", "its cost", "ratio"].map(str::to_owned);
+    let heading =
+        ["work", ours, "time growth", "memory", "memory growth", "beside", "its cost", "ratio"].map(str::to_owned);
     let lines: Vec<Line> = [heading].into_iter().chain(rows.iter().flat_map(cells)).collect();
     let is_used = |column: &usize| lines[1..].iter().any(|line| !line[*column].is_empty());
     let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);

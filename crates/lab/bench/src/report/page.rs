@@ -11,7 +11,10 @@ const END: &str = "<!-- end -->";
 /// Returns the page with another text between the marks of a benchmark.
 pub(super) fn with_table(page: &str, name: &str, text: &str) -> Result<String, String> {
     let mark = format!("<!-- bench {name} -->");
-    let parts = page.split_once(&mark).and_then(|(before, rest)| Some((before, rest.split_once(END)?.1)));
+    let parts = page.split_once(&mark).and_then(|(before, rest)| {
+        let (_, after) = rest.split_once(END).filter(|(table, _)| !table.contains("<!-- bench"))?;
+        Some((before, after))
+    });
     let (before, after) = parts.ok_or_else(|| format!("the page lacks the marks `{mark}` and `{END}`"))?;
     Ok(format!("{before}{mark}\n{text}\n{END}{after}"))
 }
@@ -57,6 +60,7 @@ mod tests {
         let page = |a: &str| format!("text\n<!-- bench a -->\n{a}\n{END}\n<!-- bench b -->\nold\n{END}\n");
         assert_eq!(with_table(&page("old"), "a", "new"), Ok(page("new")));
         assert!(with_table(&page("old"), "c", "new").is_err());
+        assert!(with_table(&page("old").replacen(END, "", 1), "a", "new").is_err());
     }
 
     #[test]

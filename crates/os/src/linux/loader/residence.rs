@@ -2,7 +2,7 @@
 //!
 //! A command mostly starts the program that does the work, as `npm`, `go test` and wrapper scripts do. So a process
 //! [moves in](crate::linux::platform::moves) once its stub has cost about as much as the move will. No guest should notice a move. In case
-//! one does, only the model decides the moment, so that each run of a case has the same one.
+//! one does, the model decides the moment. So the runs of a case differ only if the engine refuses a move in one of them.
 
 use std::cell::Cell;
 
