@@ -98,6 +98,7 @@
 //! | `triage` | whether two failures are the same |
 //! | `promise` | the plain words for each property of Squall |
 //! | `code_coverage` | the lines and functions that a campaign has run |
+//! | `memo` | the snapshots and recordings that runs share |
 //! | `environment` | variables, files, wall time |
 //! | `inert` | text that the runner of a CI job does not take for a command |
 //! | `secrets` | text without passwords and tokens |
@@ -121,6 +122,7 @@ mod export;
 mod first_run;
 mod halt;
 mod logs;
+mod memo;
 mod pipeline;
 mod promise;
 mod quantity;
@@ -150,6 +152,7 @@ pub use first_run::{LastLines, first_run};
 pub use halt::Visit;
 pub use inert::inert;
 pub use logs::{plain, template as line_template};
+pub use memo::{Memo, SuiteMemo};
 pub use quantity::Span;
 pub use report::flaky::count_tests;
 pub use report::{
@@ -157,7 +160,6 @@ pub use report::{
     Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,
 };
 pub use rows::Rows;
-pub use run::boots::SuiteMemo;
 pub use run::command::{with_command, with_other_commands};
 pub use run::errors::{
     DependencyRequest, Doubt, ErrorLog, Excuse, HasHttpLoad, INCIDENT_FAILURE, IncidentKind, IncidentRules,
@@ -169,7 +171,7 @@ pub use run::flaky::{
 };
 pub use run::test_choice::TestChoice;
 pub use run::{
-    CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, Memo, RealFiles, RealInputs, RunError,
+    CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, RealFiles, RealInputs, RunError,
     SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, refuse_mistake,
 };
 pub use runner::{Campaign, Shard, VariantEvents};

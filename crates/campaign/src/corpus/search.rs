@@ -11,8 +11,9 @@ use super::known::{accepted_in, shows_another};
 use super::variations::{self, variation};
 use super::with_origin;
 use crate::environment::Base;
+use crate::memo::Memo;
 use crate::report::Report;
-use crate::run::{Expect, Failure, Found, Memo, Runs, StoredCase};
+use crate::run::{Expect, Failure, Found, Runs, StoredCase};
 use crate::runner::{Campaign, Control};
 use crate::triage::{SuspectedFaults, SweptFault, TriggerClass};
 

@@ -18,8 +18,9 @@ use super::{CaseStatus, render, with_origin, write};
 use crate::environment::progress::SLOW;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, GRACE, Place, file, within};
+use crate::memo::Memo;
 use crate::run::flaky::{self, TestId};
-use crate::run::{Expect, Failure, Found, Memo, Runs, StoredCase};
+use crate::run::{Expect, Failure, Found, Runs, StoredCase};
 use crate::scenario::Scenario;
 
 /// The number of variations. They miss a race that shows in one run of 100 less often than once in 100 times.

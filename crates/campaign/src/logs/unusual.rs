@@ -6,8 +6,8 @@ use sim::{Case, End, NodeId, Record, Remark, RunOptions, Time};
 
 use super::template;
 use super::text::plain;
+use crate::memo::SuiteMemo;
 use crate::run::Runs;
-use crate::run::boots::SuiteMemo;
 use crate::run::errors::{RunErrors, without_faults};
 
 /// The lines of a run, by template.

@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim::{Case, Seed, Spec};
 
-use super::Memo;
 use crate::environment::Base;
+use crate::memo::{Memo, SuiteMemo};
 
 /// The boots that are in use: that of this round and that of the next.
 const KEPT: u64 = 2;
@@ -43,10 +43,6 @@ pub(crate) struct Boots {
     sweeps: bool,
     of_suite: Option<Arc<SuiteMemo>>,
 }
-
-/// The constant of a scenario with a suite. It has recorded the calm run before any campaign begins, and has a budget of its own.
-#[derive(Default)]
-pub struct SuiteMemo(pub Memo);
 
 impl Boots {
     pub(crate) fn new(sweeps: bool, of_suite: Option<Arc<SuiteMemo>>) -> Boots {

@@ -15,11 +15,12 @@ use sim::{
     Time, mix,
 };
 
-use super::{Memo, RunError, Runs};
+use super::{RunError, Runs};
 use crate::environment::progress::{INTERRUPTED, Phase};
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::within;
+use crate::memo::Memo;
 use crate::triage;
 
 /// The moments of the first overview, equally spaced in events.

@@ -14,8 +14,9 @@ use sim::{Case, DelayAmount, Outcome, RunOptions, Shrunk, Size};
 
 use super::fewest_tests::{self, Delays};
 use super::flaky::{EndsAtResult, ListedDelay, TestTrail, variation};
-use super::{Failure, Memo, Runs, StoredCase};
+use super::{Failure, Runs, StoredCase};
 use crate::environment::{unless_slow, within};
+use crate::memo::Memo;
 
 /// The search for the time of a delay ends within this fraction of it.
 const PRECISION: u64 = 8;

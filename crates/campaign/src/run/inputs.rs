@@ -9,7 +9,8 @@ use std::sync::{Mutex, PoisonError};
 use sim::{Case, Outcome};
 
 use super::stored::RealFiles;
-use super::{Memo, Runs, StoredCase};
+use super::{Runs, StoredCase};
+use crate::memo::Confirmations;
 use crate::scenario::Scenario;
 
 /// The most files that a warning names.
@@ -34,19 +35,6 @@ pub struct RealInputs {
     warned: Mutex<BTreeSet<String>>,
     select: Box<Select>,
     fingerprint: Box<Fingerprint>,
-}
-
-/// What the runs share that confirm the findings in an application. The first one boots anew, and the others resume from its warm-up.
-pub(crate) struct Confirmations {
-    memo: Memo,
-    /// A snapshot has the files as they were at its boot.
-    fingerprints: Mutex<BTreeMap<String, u64>>,
-}
-
-impl Default for Confirmations {
-    fn default() -> Confirmations {
-        Confirmations { memo: Memo::shared_by(2, false), fingerprints: Mutex::default() }
-    }
 }
 
 type Select = dyn Fn(BTreeSet<String>) -> Vec<String> + Send + Sync;

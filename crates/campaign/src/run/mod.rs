@@ -10,7 +10,6 @@ mod fewest_delays;
 mod fewest_tests;
 pub(crate) mod flaky;
 mod inputs;
-mod memo;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
@@ -31,17 +30,15 @@ use sim::{
     is_hosted,
 };
 
-use self::boots::SuiteMemo;
 pub use self::command::TestCommand;
 use self::errors::{ErrorLog, RunErrors, first_fault};
 use self::failure::accepted;
 pub use self::failure::{Failure, FailureClass};
-pub(crate) use self::inputs::Confirmations;
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
-pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, RealFiles, StoredCase};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
+use crate::memo::SuiteMemo;
 use crate::scenario::Scenario;
 use crate::triage::SweptFault;
 

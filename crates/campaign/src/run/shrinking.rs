@@ -11,12 +11,13 @@ use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size, with_patience};
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass, accepted};
 use super::stored::StoredCase;
-use super::{Memo, RunError, Runs, fewest_delays};
+use super::{RunError, Runs, fewest_delays};
 use crate::environment::Settings;
 use crate::environment::progress::Phase;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{unless_slow, within};
+use crate::memo::Memo;
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]

@@ -6,8 +6,7 @@ use std::sync::atomic::AtomicU64;
 use sim::{Case, CaseError, Outcome, Probe, RunContext, RunOptions};
 
 use super::{Run, Scenario};
-use crate::run::Memo;
-use crate::run::boots::SuiteMemo;
+use crate::memo::{Memo, SuiteMemo};
 
 /// Makes runs that the caller of the judged run does not see. They have neither its trace nor its constants.
 pub struct Reruns<'a> {

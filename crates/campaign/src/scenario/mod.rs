@@ -28,7 +28,7 @@ pub(crate) use self::health_check::Basis;
 pub use self::health_check::HealthCheck;
 use crate::code_coverage::Measure;
 use crate::expected::Expected;
-use crate::run::Confirmations;
+use crate::memo::Confirmations;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.

@@ -2,8 +2,9 @@
 
 use std::any::Any;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use crate::environment::{Settings, is_abandoned, show_progress};
 
@@ -23,6 +24,23 @@ struct Shared {
     /// Whether whole runs are recorded, and not only their warm-ups.
     is_search: bool,
     content: OnceLock<Arc<dyn Any + Send + Sync>>,
+}
+
+/// The constant of a scenario with a suite. It has recorded the calm run before any campaign begins, and has a budget of its own.
+#[derive(Default)]
+pub struct SuiteMemo(pub Memo);
+
+/// What the runs share that confirm the findings in an application. The first one boots anew, and the others resume from its warm-up.
+pub(crate) struct Confirmations {
+    pub(crate) memo: Memo,
+    /// A snapshot has the files as they were at its boot.
+    pub(crate) fingerprints: Mutex<BTreeMap<String, u64>>,
+}
+
+impl Default for Confirmations {
+    fn default() -> Confirmations {
+        Confirmations { memo: Memo::shared_by(2, false), fingerprints: Mutex::default() }
+    }
 }
 
 thread_local! {
@@ -129,7 +147,6 @@ impl Memo {
 #[cfg(test)]
 mod tests {
     use std::num::NonZeroUsize;
-    use std::sync::Mutex;
 
     use sim::{Checker, Event, Expansion, Flaw, Hex, Judgement, Observed, PlanEvent, Time};
 
