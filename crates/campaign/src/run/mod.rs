@@ -302,3 +302,54 @@ fn message(payload: &(dyn Any + Send)) -> String {
     let text = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| payload.downcast_ref::<String>().cloned()).unwrap_or_else(|| "a panic without a message".into())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::num::NonZeroUsize;
+    use std::sync::atomic::AtomicBool;
+    use std::sync::{Arc, Mutex};
+
+    use sim::{Checker, Event, Expansion, Flaw, Hex, Judgement, Observed, PlanEvent, Time};
+
+    use crate::environment::{STEP_LIMIT, Watchdog};
+    use crate::memo::Memo;
+    use crate::run::branches::{Branches, Search};
+    use crate::run::shrinking::ShrinkLimits;
+    use crate::run::{Failure, Runs, Shrinking};
+    use crate::scenario::silence::Silence;
+
+    /// Fails at the heal, and notes whether the run has a memo.
+    #[derive(Clone, Default)]
+    struct Spy(Arc<Mutex<Vec<bool>>>);
+
+    impl Checker<Silence> for Spy {
+        fn observe(&mut self, observed: &Observed<'_, Silence>) -> Judgement {
+            self.0.lock().unwrap().push(Memo::current::<()>().is_some());
+            let is_heal = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. }));
+            Judgement::holds_if(!is_heal, || Flaw { explanation: "the heal".into(), witnesses: Vec::new() })
+        }
+    }
+
+    #[test]
+    fn only_candidates_and_branches_have_a_memo() {
+        let (spy, watchdog, jobs) = (Spy::default(), Watchdog::new(STEP_LIMIT), NonZeroUsize::MIN);
+        let scenario = crate::scenario::<sim::Idle<Silence>>("silence").checker("spy", spy.clone()).build();
+        let (runs, case) =
+            (Runs { scenario: &scenario, watchdog: &watchdog }, scenario.spec().expand(Hex(1), &Expansion::default()));
+        let seen = || {
+            let mut seen = std::mem::take(&mut *spy.0.lock().unwrap());
+            seen.dedup();
+            seen
+        };
+        let outcome = runs.run(&case).unwrap();
+        assert_eq!(seen(), [false]);
+
+        let (violation, search) = (outcome.violation().unwrap(), Search { branches: 2, jobs, time: None });
+        Branches { runs, case: &case, violation, outcome: &outcome, search }.search(vec![Time::ZERO]).unwrap();
+        assert_eq!(seen(), [true]);
+
+        let failure = Failure::of(&scenario, &case.into(), &outcome).unwrap();
+        ShrinkLimits::from(Shrinking::new(jobs)).shrink(&runs, failure, &AtomicBool::new(false));
+        assert_eq!(seen(), [true, false], "the last run confirms the result");
+    }
+}

@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
+use super::change::Change;
 use super::content::{Content, SECTOR_LEN};
 use super::data::Data;
-use super::inode::Change;
 
 /// The room in bytes that a clean file keeps for its next writes.
 const ROOM_KEPT: usize = 64 << 10;

@@ -1,10 +1,11 @@
 //! What a sync makes durable under each crash model, and which names and attributes a crash keeps.
 
 use super::Disk;
+use super::change::Change;
 use super::crash::Rules;
 use super::dice::{ATTRIBUTES, Dice, Grain, JOURNAL, METADATA, Place};
 use super::files::Scope;
-use super::inode::{Change, Flush};
+use super::inode::Flush;
 use super::stamp::Stamp;
 use super::tree::{Action, DIRECTORY, Edit};
 use crate::case::parts::CrashModel;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::change::Change;
 use super::crash::{Kept, Resolved};
-use super::inode::Change;
 use super::{Disk, File};
 use crate::event::{Event, FileFate, Loss, NameFate, TracedEvent, Writes, folder_of};
 

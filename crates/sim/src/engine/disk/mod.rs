@@ -16,12 +16,13 @@
 //! | `crash` | the fate of the bytes of one file under each model |
 //! | `writeback` | syncs of a range, and failed syncs as on Linux |
 //! | `inode`, `content`, `attributes` | one file, its bytes, and its mode and times |
-//! | `cache`, `data` | the bytes of unsynced writes, and those that the disk shares |
+//! | `change`, `cache`, `data` | an unsynced change, its bytes, and the bytes that the disk shares |
 //! | `directory`, `tree` | the unsynced changes of names, and one version of all names |
 //! | `dice`, `marks`, `stamp` | random decisions, the progress of requests, and the order of changes |
 
 mod attributes;
 mod cache;
+mod change;
 mod content;
 mod crash;
 mod data;

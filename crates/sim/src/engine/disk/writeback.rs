@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use super::change::Change;
 use super::content::{PAGE_LEN, SECTOR_LEN, overlap, slice, span, units};
 use super::dice::{Dice, Place};
-use super::inode::{Change, Inode, Pending, with_bytes};
+use super::inode::{Inode, Pending, with_bytes};
 use crate::vocabulary::Request;
 
 impl Inode {

@@ -4,9 +4,10 @@
 //! Linux commits its length without its data, and the model loses both, as Linux does if the append begins a block.
 
 use super::Wreck;
+use crate::engine::disk::change::Change;
 use crate::engine::disk::content::{PAGE_LEN, SECTOR_LEN, units};
 use crate::engine::disk::dice::{Dice, LENGTH};
-use crate::engine::disk::inode::{Change, Inode, Pending};
+use crate::engine::disk::inode::{Inode, Pending};
 use crate::engine::disk::stamp::Stamp;
 
 impl Inode {

@@ -13,9 +13,10 @@ mod posix;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use super::change::Change;
 use super::content::{Content, PAGE_LEN, SECTOR_LEN, Sector, overlap, slice, span, units};
 use super::dice::{Dice, Grain, METADATA, Place, WHOLE_WRITE};
-use super::inode::{Change, Inode, Pending, with_bytes};
+use super::inode::{Inode, Pending, with_bytes};
 use super::stamp::Stamp;
 use crate::vocabulary::{Request, below, mix};
 

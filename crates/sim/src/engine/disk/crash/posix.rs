@@ -1,9 +1,9 @@
 //! A crash that keeps only the promises of POSIX.
 
 use super::Wreck;
+use crate::engine::disk::change::Change;
 use crate::engine::disk::content::{PAGE_LEN, units};
 use crate::engine::disk::dice::{Dice, Grain, LENGTH, SectorFate};
-use crate::engine::disk::inode::Change;
 use crate::vocabulary::{below, mix};
 
 /// The key of the decision between zeros and garbage.
