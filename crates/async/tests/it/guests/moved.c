@@ -17,7 +17,7 @@
 #define SPARSE_LEN (64L << 20)
 
 static char *sparse, *hidden, *shared, *own_file, *of_file, *real_file;
-static int file;
+static int file, same_file;
 static const char *name;
 static sigjmp_buf after_fault;
 
@@ -35,8 +35,23 @@ static void *call(void *unused) {
     return unused;
 }
 
+// Two neighbouring maps that show the first and the second page of the file.
+static char *neighbours(int second_descriptor) {
+    char *first = map(2 * PAGE, MAP_SHARED, file);
+    mmap(first + PAGE, PAGE, BOTH, MAP_SHARED | MAP_FIXED, second_descriptor, PAGE);
+    return first;
+}
+
+// Linux joins them only if they have one open file.
+static char grown(char *first) {
+    char *moved = mremap(first, 2 * PAGE, 3 * PAGE, MREMAP_MAYMOVE);
+    return moved == MAP_FAILED ? '-' : moved[PAGE];
+}
+
 static void work(const char *who, char mark) {
     pthread_t thread;
+    char *joined = neighbours(file), *apart = neighbours(same_file);
+    printf("grown at once: %d %d\n", grown(neighbours(file)), grown(neighbours(same_file)));
     mprotect(hidden, PAGE, BOTH);
     sparse[0] = sparse[SPARSE_LEN - 1] = *hidden = *shared = *own_file = real_file[1] = of_file[PAGE] = mark;
     mprotect(hidden, PAGE, PROT_NONE);
@@ -52,6 +67,7 @@ static void work(const char *who, char mark) {
     mprotect(hidden, PAGE, PROT_READ);
     printf("%s: %c %c %c %c %c %.4s %c %c, hidden %d, huge pages off %d\n", who, sparse[0], sparse[SPARSE_LEN - 1], *hidden, *shared,
            *own_file, real_file + 1, stored, own_file[PAGE], is_hidden, prctl(PR_GET_THP_DISABLE, 0, 0, 0, 0));
+    printf("grown later: %d %d\n", grown(joined), grown(apart));
     usleep(10000);
     prctl(PR_SET_NAME, "idle");
 
@@ -64,7 +80,10 @@ int main(int count, char **arguments) {
     name = arguments[1];
     signal(SIGSEGV, on_fault);
     file = fileno(tmpfile());
-    if (ftruncate(file, 2 * PAGE)) abort();
+    char path[32];
+    sprintf(path, "/proc/self/fd/%d", file);
+    same_file = open(path, O_RDWR);
+    if (same_file < 0 || ftruncate(file, 2 * PAGE)) abort();
     sparse = map(SPARSE_LEN, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1);
     hidden = map(PAGE, MAP_PRIVATE | MAP_ANONYMOUS, -1);
     shared = map(PAGE, MAP_SHARED | MAP_ANONYMOUS, -1);

@@ -38,6 +38,9 @@ const VALID_FLAGS: c_int = libc::MAP_TYPE
     | libc::MAP_POPULATE
     | libc::MAP_STACK;
 
+/// The flags of a `mremap` to a given address.
+const MOVE_TO: c_int = MREMAP_MAYMOVE | MREMAP_FIXED;
+
 /// A call of the program for its memory.
 pub struct Call([usize; 6]);
 
@@ -234,10 +237,10 @@ impl Call {
             }
             return Ok(moved);
         };
-        // The real kernel can have joined such parts, because clean pages are write-protected.
-        let is_mixed = active().maps().within(&old).iter().any(|part| part.access != map.access);
+        // Only the model knows which maps Linux would join. The real ones have other protections, and other open files.
+        let is_one = active().maps().is_one(&old);
         let (flags, target) = match flags {
-            0 | MREMAP_MAYMOVE if len > old.len() && is_mixed && start.is_multiple_of(PAGE_LEN) => {
+            0 | MREMAP_MAYMOVE | MOVE_TO if len > old.len() && !is_one && start.is_multiple_of(PAGE_LEN) => {
                 return Err(EFAULT);
             }
             0 if len > old.len() => return Err(ENOMEM),
@@ -245,7 +248,11 @@ impl Call {
             _ if flags & MREMAP_FIXED != 0 => check_place(target, kernel).and(Ok((flags, target)))?,
             _ => (flags, target),
         };
-        let moved = self.real(libc::SYS_mremap, [start, old_len, len, flags as usize, target, 0])?;
+        let call = |arguments| self.real(libc::SYS_mremap, arguments);
+        let moved = match is_one && flags & MREMAP_FIXED != 0 && len >= old.len() {
+            true => move_in_parts(old.clone(), len, flags, target, call),
+            false => call([start, old_len, len, flags as usize, target, 0]),
+        }?;
         map.hold(kernel);
         if moved == start {
             active().maps().forget(&dropped, kernel);
@@ -255,6 +262,25 @@ impl Call {
         }
         map.release(kernel);
         Ok(moved)
+    }
+}
+
+/// Moves one map of the model, which can be several of the host. For example, Linux does not join a map from before a snapshot with a later
+/// neighbour.
+pub fn move_in_parts(
+    old: Range<usize>,
+    len: usize,
+    flags: c_int,
+    target: usize,
+    mremap: impl Fn([usize; 6]) -> Result<usize, Error> + Copy,
+) -> Result<usize, Error> {
+    match mremap([old.start, old.len(), len, flags as usize, target, 0]) {
+        Err(EFAULT) if old.len() > PAGE_LEN => {
+            let half = (old.len() / 2).next_multiple_of(PAGE_LEN);
+            move_in_parts(old.start + half..old.end, len - half, flags, target + half, mremap)?;
+            move_in_parts(old.start..old.start + half, half, flags, target, mremap)
+        }
+        result => result,
     }
 }
 

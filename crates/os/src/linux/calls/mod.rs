@@ -55,7 +55,7 @@ use std::time::Instant;
 pub use self::controls::PASSED_CONTROLS;
 pub use self::dispatch::{pass, simulate, simulate_loaded};
 pub use self::manual::{Manual, manual};
-pub use self::maps::CHANGES as MAP_CHANGES;
+pub use self::maps::{CHANGES as MAP_CHANGES, move_in_parts};
 pub use self::memory::Pointer;
 pub use self::programs::ProgramFile;
 pub use self::row::{Loader, Support};

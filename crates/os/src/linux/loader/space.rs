@@ -20,7 +20,7 @@ use libc::{
 };
 
 use super::breakpoints;
-use crate::linux::calls::{Pointer, simulate};
+use crate::linux::calls::{Pointer, move_in_parts, simulate};
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::error::{EACCES, EEXIST, EFAULT, EINVAL, ENOMEM, Error};
 pub use crate::linux::kernel::mm::PAGE_LEN;
@@ -329,9 +329,10 @@ fn remap(old: Range<usize>, len: usize, mut flags: c_int, mut target: usize) -> 
         flags |= MREMAP_FIXED;
     }
     let is_one_region = active().regions().within(old.clone()).next().is_some_and(|(part, _)| part == old);
+    let mremap = |arguments| call(libc::SYS_mremap, arguments);
     let start = match is_one_region && flags & MREMAP_FIXED != 0 && len >= old.len() {
-        true => move_in_parts(old.clone(), len, flags, target),
-        false => call(libc::SYS_mremap, [old.start, old.len(), len, flags as usize, target, 0]),
+        true => move_in_parts(old.clone(), len, flags, target, mremap),
+        false => mremap([old.start, old.len(), len, flags as usize, target, 0]),
     }?;
     // Such a call only unmaps the end, and the rest may have several regions.
     if start == old.start {
@@ -347,18 +348,6 @@ fn remap(old: Range<usize>, len: usize, mut flags: c_int, mut target: usize) -> 
     }
     active().regions().insert(pages(start, len, ENOMEM)?, moved(region, start.wrapping_sub(old.start)));
     Ok(start)
-}
-
-/// One region of the model can be several of the host: Linux does not merge a mapping from before a snapshot with a later neighbour.
-fn move_in_parts(old: Range<usize>, len: usize, flags: c_int, target: usize) -> Result<usize, Error> {
-    match call(libc::SYS_mremap, [old.start, old.len(), len, flags as usize, target, 0]) {
-        Err(EFAULT) if old.len() > PAGE_LEN => {
-            let half = (old.len() / 2).next_multiple_of(PAGE_LEN);
-            move_in_parts(old.start + half..old.end, len - half, flags, target + half)?;
-            move_in_parts(old.start..old.start + half, half, flags, target)
-        }
-        result => result,
-    }
 }
 
 /// Carries out `brk`. A failure leaves the end as it was.

@@ -100,6 +100,14 @@ impl Maps {
         parts
     }
 
+    /// Whether Linux would have a single map at these addresses.
+    pub fn is_one(&self, addresses: &Range<usize>) -> bool {
+        let parts = self.within(addresses);
+        let traits = |it: &Map| (it.object, it.access, it.is_shared, it.at.wrapping_sub(it.start as u64));
+        parts.iter().map(|part| part.len).sum::<usize>() == addresses.len()
+            && parts.iter().all(|part| traits(part) == traits(&parts[0]))
+    }
+
     /// Notes a map in place of all that was at its addresses.
     pub fn add(&mut self, map: Map, kernel: &mut Kernel) {
         map.hold(kernel);
