@@ -1,5 +1,6 @@
 //! What the incidents of all judges have in common.
 
+use campaign::figure::Figures;
 use campaign::{IncidentKind, ServerError};
 use sim::{NodeId, Time};
 
@@ -50,7 +51,7 @@ impl Application {
             unexplained: None,
             exit_key: None,
             stands_for: None,
-            comparison: Vec::new(),
+            comparison: Figures::default(),
             differing: Vec::new(),
             aliases: Vec::new(),
         }

@@ -100,6 +100,7 @@
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `memo` | the snapshots and recordings that runs share |
 //! | `environment` | variables, files, wall time |
+//! | `figure` | the parts of an explanation that a page draws |
 //! | `inert` | text that the runner of a CI job does not take for a command |
 //! | `secrets` | text without passwords and tokens |
 //! | `template` | a line without its numbers, times and ids |
@@ -119,6 +120,7 @@ mod environment;
 mod exit;
 mod expected;
 mod export;
+pub mod figure;
 mod first_run;
 mod halt;
 mod logs;

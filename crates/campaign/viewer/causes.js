@@ -1,39 +1,32 @@
 // The causes and the effects of events.
 
-/** The events that an event scheduled, by event. */
-const effects = new Map();
-for (let row = 0; row < rows.count; row++) {
-  const cause = run.rows.scheduled[row];
-  if (cause > 0) effects.set(cause, [...(effects.get(cause) ?? []), rows.event[row]]);
-}
+/** The first rows of the events that an event has scheduled, by event. */
+const effects = grouped(
+  run.rows.scheduled.map((_, row) => row).filter((row) => run.rows.scheduled[row] > 0),
+  (row) => run.rows.scheduled[row],
+);
 
-/** Whether the page has an event. That of a long run lacks the first ones. */
-const isKnown = (event) => event > 0 && event >= rows.event[0];
-
-/** Returns the events that scheduled this one or came before it on the same process. */
-function causesOf(event) {
+/** Whether the page has an event. That of a long run lacks some. */
+function isKnown(event) {
   const row = rowOf(event);
-  return [run.rows.scheduled[row], run.rows.previous[row]].filter(isKnown);
+  return event > 0 && rows.event[row] === event && rows.kind(row) !== "cut";
 }
 
-/** Returns an event with everything that it depends on. */
-function pastOf(event) {
-  const past = new Set([event]);
-  const open = [event];
-  while (open.length > 0) {
-    for (const cause of causesOf(open.pop())) {
-      if (!past.has(cause)) {
-        past.add(cause);
-        open.push(cause);
-      }
-    }
+/**
+ * Marks the rows of the failure, of the story, and of all events that these depend on.
+ *
+ * The failure alone would not do: no message leads from a lost write or from a partition to the read that shows the damage.
+ */
+function findCauses() {
+  const [events, marks] = [new Uint8Array((rows.event.at(-1) ?? 0) + 1), new Uint8Array(rows.count)];
+  if (!failure) return marks.fill(1);
+  for (const row of [rowOf(failure.event), ...story.keys(), ...evidence]) events[rows.event[row]] = 1;
+  // A cause comes before its effect.
+  for (let row = rows.count - 1; row >= 0; row--) {
+    marks[row] = events[rows.event[row]];
+    if (marks[row]) events[run.rows.scheduled[row]] = events[run.rows.previous[row]] = 1;
   }
-  return past;
+  return marks;
 }
 
-const failure = view.failure;
-const past = failure ? pastOf(failure.event) : new Set();
-/** The lines of the story, by row. */
-const story = new Map((failure?.story ?? []).map((line) => [line.row, line]));
-/** The rows on which the violation rests, in order. */
-const evidence = [...story.values()].filter((line) => line.is_evidence).map((line) => line.row);
+const isCause = findCauses();

@@ -1,122 +1,166 @@
-// The page: its heading, and the reactions to the reader.
+// The reactions to the reader.
 
-let selected = 0;
-
-/** Selects a row, and scrolls to it if it is out of view. */
+/** Selects a shown row, and scrolls to it if it is out of view. */
 function select(row, isCentred) {
-  if (shown.length === 0) return;
-  selected = shown[placeOf(Math.max(0, Math.min(row, rows.count - 1)))];
-  // Only the browser knows the heights of wrapped rows.
-  if (isWrapped()) draw();
-  const y = rowY(selected, 0) - ROW / 2;
-  const [top, height] = [scroller.scrollTop, scroller.clientHeight];
-  if (isCentred || y < top || y + ROW > top + height) scroller.scrollTop = y - height / 2;
+  selected = row ?? selected;
+  scrollToSelected(isCentred);
   scroller.setAttribute("aria-activedescendant", `row${selected}`);
-  history.replaceState(null, "", `#event=${rows.event[selected]}`);
   showMoment();
   showLogs();
-  draw();
+  moveCursor();
+  updateAddress();
 }
 
-/** Selects a row, also one outside of the story. */
+/** Changes some filters. If they hide the row, the next shown one takes its place. */
+function filter(changes, row = selected) {
+  const before = filters;
+  filters = { ...filters, ...changes };
+  const hasChanged = (...names) => before === FIRST_FILTERS || names.some((name) => before[name] !== filters[name]);
+  const isNewList = hasChanged("scope", "kind", "lanes", "time");
+  if (isNewList) listRows();
+  if (hasChanged("printer", "isUnusual")) listLogRows();
+  if (hasChanged("time")) drawOverview();
+  showFilters();
+  showMatches();
+  select(shown[placeOf(row)], isNewList || row !== selected);
+}
+
+/** Selects any row, and loosens the filters that hide it. */
 function reveal(row) {
-  if (!isInList(row)) document.querySelector('[value="all"]').click();
-  select(row, true);
-}
-
-function filter() {
-  applyFilters();
-  element("matches").textContent = filters.text ? `${countMatches()} found` : "";
-  select(selected, true);
-  draw();
-}
-
-/** The faults of a small plan stand in the heading. A large one is folded. */
-const PLAN_MAX = 5;
-
-function showHeading() {
-  element("explanation").textContent = failure ? failure.explanation : `${view.scenario}: all properties hold`;
-  element("opening").textContent = failure?.opening.join("\n") ?? "";
-  // An opening has the faults already.
-  const isFolded = view.plan.length > (failure?.opening.length > 0 ? 0 : PLAN_MAX);
-  const plan = isFolded ? [] : view.plan.length > 0 ? view.plan : ["no faults"];
-  element("facts").textContent = [failure?.signature, `seed ${view.seed}`, ...plan].filter(Boolean).join(" · ");
-  element("nodes").textContent = run.labels.filter((label, lane) => label !== run.lanes[lane]).join(" · ");
-  element("replay").textContent = view.replay;
-  element("plan").hidden = !isFolded;
-  element("plan").firstElementChild.textContent = `${view.plan.length} ${view.plan.length === 1 ? "fault" : "faults"}`;
-  element("faults").append(...view.plan.map(item));
+  if (row !== undefined) filter(revealing(row, filters), row);
 }
 
 function showFilters() {
-  for (const kind of KINDS) element("kind").append(new Option(kind, kind));
-  element("lanes").style.paddingLeft = "0";
+  element("filters").elements.scope.value = filters.scope;
+  element("kind").value = filters.kind;
+  element("search").value = filters.search;
+  element("printer").value = filters.printer;
+  element("unusual").checked = filters.isUnusual;
+  element("empty").hidden = shown.length > 0;
+  [...element("lanes").children].forEach((button, lane) => (button.ariaPressed = filters.lanes.includes(lane)));
+}
+
+function startFilters() {
+  const kinds = new Set(run.rows.kind);
+  element("kind").append(...KINDS.filter((_, kind) => kinds.has(kind)).map((name) => new Option(name)));
+  element("scopes").hidden = SCOPES.length === 1;
   element("lanes").append(...run.lanes.map((name, lane) => {
-    const button = document.createElement("button");
-    button.type = "button";
+    const onclick = () => filter({ lanes: filters.lanes.includes(lane) ? filters.lanes.filter((it) => it !== lane) : [...filters.lanes, lane] });
     // A name such as `worker1` is wider than its lane.
-    const host = run.labels[lane].slice(name.length + 1);
-    button.textContent = host || name;
-    button.className = host ? "named" : "";
-    button.title = run.labels[lane];
-    button.style.width = `${LANE}px`;
-    button.ariaPressed = false;
-    button.onclick = () => {
-      if (!filters.lanes.delete(lane)) filters.lanes.add(lane);
-      button.ariaPressed = filters.lanes.has(lane);
-      filter();
-    };
-    return button;
+    return make("button", { type: "button", className: name.length > 2 ? "long" : "", title: name, onclick }, name);
   }));
+  element("scopes").onchange = ({ target }) => filter({ scope: target.value });
+  element("kind").onchange = ({ target }) => filter({ kind: target.value });
+  element("search").oninput = ({ target }) => {
+    filters = { ...filters, search: target.value };
+    showMatches();
+    draw();
+    updateAddress();
+  };
+  element("printer").onchange = ({ target }) => filter({ printer: target.value });
+  element("unusual").onchange = ({ target }) => filter({ isUnusual: target.checked });
+  element("narrower").onclick = () => zoom(1 / 4);
+  // Each of these buttons disappears, and would take the focus with it.
+  element("whole").onclick = () => (filter({ time: null }), focusEvents());
+  element("reset").onclick = () => (filter(NO_FILTERS), focusEvents());
+  element("wider").onclick = () => (searchAllEvents(false), element("search").focus());
+  element("filters").onsubmit = (submit) => submit.preventDefault();
+}
+
+function searchAllEvents(isBackwards) {
+  filter(NO_FILTERS);
+  select(nextMatch(selected, isBackwards), true);
+}
+
+/** Goes to the next match. If the filters hide all, it removes them. */
+function find(isBackwards) {
+  const row = filters.search ? nextMatch(selected, isBackwards) : selected;
+  if (row !== undefined) select(row, true);
+  else if (!element("wider").hidden) searchAllEvents(isBackwards);
+}
+
+/** Below a long explanation, the events can be out of view. */
+function focusEvents() {
+  scroller.focus({ preventScroll: true });
+  element("run").scrollIntoView({ block: "nearest" });
+}
+
+/** Follows a link, so that the browser's button leads back. A new tab gets the row alone. */
+function follow(click) {
+  const line = click.target.closest("#lines li");
+  const anchor = (getSelection().isCollapsed && line?.firstChild) || click.target.closest("a");
+  if (!anchor || click.ctrlKey || click.metaKey || click.shiftKey) return;
+  click.preventDefault();
+  flushAddress();
+  reveal(rowIn(anchor.hash));
+  cancelAddress();
+  history.pushState(null, "", address());
+  if (line) element("lines").focus({ preventScroll: true });
+  else focusEvents();
+}
+
+/** Shows the view of the address. Without a row, that is the fault, the first delay, or the failure. */
+function openAddress() {
+  const [row, wished] = [rowIn(location.hash), filtersIn(location.hash)];
+  const first = failure?.fault ? rowOf(failure.fault) : failure ? (delays[0] ?? rowOf(failure.event)) : 0;
+  filter(row === null ? wished : revealing(row, wished), row ?? first);
+  cancelAddress();
+}
+
+const PAGE_ROWS = 20;
+/** The distance that each key moves in a list. */
+const MOVES = { ArrowDown: 1, ArrowUp: -1, PageDown: PAGE_ROWS, PageUp: -PAGE_ROWS, End: Infinity, Home: -Infinity };
+
+/** Returns the row that lies so many steps from the selected one, which need not be in the list. */
+function moved(list, steps) {
+  const start = steps > 0 ? lowerBound(list, selected + 1) - 1 : lowerBound(list, selected);
+  return list[Math.max(0, Math.min(start + steps, list.length - 1))];
 }
 
 const KEYS = {
-  ArrowDown: () => select(shown[placeOf(selected) + 1] ?? selected),
-  ArrowUp: () => select(shown[placeOf(selected) - 1] ?? selected),
-  PageDown: () => select(shown[Math.min(placeOf(selected) + 20, shown.length - 1)]),
-  PageUp: () => select(shown[Math.max(placeOf(selected) - 20, 0)]),
-  Home: () => select(0),
-  End: () => select(rows.count - 1),
-  n: () => select(evidence.find((row) => row > selected && isInList(row)) ?? selected, true),
-  p: () => select(evidence.findLast((row) => row < selected && isInList(row)) ?? selected, true),
-  "/": () => element("search").focus(),
+  n: () => reveal([...evidence].sort((one, other) => one - other).find((row) => row > selected)),
+  p: () => reveal([...evidence].sort((one, other) => other - one).find((row) => row < selected)),
+  "+": () => zoom(1 / 4),
+  "-": () => zoom(4),
+  Escape: () => {},
 };
 
-function start() {
-  showHeading();
-  showLikelihood();
-  showFilters();
-  startLogs();
-  document.body.style.setProperty("--name", `${Math.max(...run.labels.map((label) => label.length)) + 1}ch`);
-  element("slider").max = rows.count - 1;
-  element("slider").oninput = (change) => select(Number(change.target.value), true);
-  element("scopes").hidden = story.size === 0;
-  element("scopes").onchange = (change) => ((filters.scope = change.target.value), filter());
-  document.querySelector(`[value="${filters.scope}"]`).checked = true;
-  element("kind").onchange = (change) => ((filters.kind = change.target.value), filter());
-  element("search").oninput = (change) => ((filters.text = change.target.value), filter());
-  element("filters").onsubmit = (submit) => {
-    submit.preventDefault();
-    select(nextMatch(selected, 1) ?? nextMatch(-1, 1) ?? selected, true);
-  };
-  element("rows").onclick = (click) => select(Number(click.target.closest(".row").dataset.row));
-  scroller.onscroll = () => requestAnimationFrame(draw);
-  window.onresize = draw;
-  window.onhashchange = goToLink;
-  document.onkeydown = (press) => {
-    const isTyping = document.activeElement.matches("[type=search], select");
-    if (isTyping || press.ctrlKey || press.metaKey || press.altKey || !KEYS[press.key]) return;
-    press.preventDefault();
-    KEYS[press.key]();
-  };
-  applyFilters();
-  goToLink();
+function onKey(press) {
+  const { key, target } = press;
+  if (press.ctrlKey || press.metaKey || press.altKey || press.isComposing) return;
+  const isTyping = target.matches("[type=search], select") && key !== "Escape";
+  // Elsewhere, these keys scroll the page, or change a control.
+  const movesEvents = target === scroller || (!target.matches("input") && document.documentElement.scrollHeight <= innerHeight);
+  if (target === element("search") && key === "Enter") find(press.shiftKey);
+  else if (isTyping) return;
+  else if (key === "/") element("search").select();
+  else if (key in KEYS) (KEYS[key](), focusEvents());
+  else if (key in MOVES && target === element("lines")) reveal(moved(logRows, MOVES[key]));
+  else if (key in MOVES && movesEvents) (select(moved(shown, MOVES[key])), focusEvents());
+  else return;
+  press.preventDefault();
 }
 
-/** Goes to the event in the address, or to the fault, or to the failure. */
-function goToLink() {
-  const event = Number(location.hash.split("event=")[1] ?? failure?.fault ?? failure?.event ?? rows.event[0]);
-  select(rowOf(event), true);
+function start() {
+  const longest = (names) => `${Math.max(1, ...names.map((name) => name.length))}ch`;
+  const sizes = { lane: `${LANE}px`, diagram: `${WIDTH}px`, name: longest(run.lanes), who: longest(failure?.story.map((line) => line.who) ?? []) };
+  for (const [name, size] of Object.entries(sizes)) document.body.style.setProperty(`--${name}`, size);
+  document.body.style.setProperty("--time", longest([seconds(WHOLE_RUN[1])]));
+  showHeading();
+  startFilters();
+  startOverview();
+  startLogs();
+  element("rows").onclick = ({ target }) => {
+    // A new drawing would end the selection of a text.
+    if (getSelection().isCollapsed) select(Number(target.closest(".row")?.dataset.row ?? selected));
+  };
+  scroller.onscroll = followScrolling;
+  new ResizeObserver(draw).observe(scroller);
+  window.onpopstate = openAddress;
+  document.onclick = follow;
+  document.onkeydown = onKey;
+  openAddress();
+  if (rowIn(location.hash) !== null) focusEvents();
 }
 
 start();

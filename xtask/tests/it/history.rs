@@ -126,7 +126,7 @@ fn view_writes_a_page_beside_the_history_and_never_over_it() {
     let ended = xtask(&desk, &["history", "history.txt", "--view", "--no-open"]);
     assert!(ended.stdout.starts_with("history.txt: not linearizable (model map, 1 operations"), "{ended:?}");
     assert!(ended.exit == Some(1) && ended.stdout.ends_with("  view: history.txt.html\n"), "{ended:?}");
-    assert!(ended.stdout.contains("get \\u{1b}[2J") && desk.read("history.txt.html").contains("class=\"breaks\""));
+    assert!(ended.stdout.contains("get \\u{1b}[2J") && desk.read("history.txt.html").contains(" breaks\""));
 
     let ended = xtask(&desk, &["history", "history.txt", "--view", "--out", "./history.txt"]);
     assert_eq!((ended.exit, desk.read("history.txt").as_str()), (Some(64), text), "{ended:?}");

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use campaign::TestId;
+use campaign::figure::{Figure, Figures, ThreadStack};
 use os::delay::{DelayPlace, Delayed, Moment};
 use programs::host::delays::describe;
 
@@ -36,15 +37,21 @@ pub(super) struct Explanation<'a> {
 }
 
 impl Explanation<'_> {
-    pub(super) fn story(&self, delays: &[(usize, Delayed)]) -> Vec<String> {
-        let Explanation { failure, record, calm, folder, .. } = *self;
-        let mut lines = match delays.len() {
-            0 => vec![self.of_order().unwrap_or_else(|| self.without_delays().to_owned())],
-            1..=EXPLAINED_MAX => delays.iter().flat_map(|(period, delayed)| self.of_delay(*period, delayed)).collect(),
-            count => vec![format!("the run had {count} delays; `shrink` finds those that matter")],
+    pub(super) fn story(&self, delays: &[(usize, Delayed)]) -> Figures {
+        let mut figures = match delays.len() {
+            0 => vec![Figure::Text(self.of_order().unwrap_or_else(|| self.without_delays().to_owned()))],
+            1..=EXPLAINED_MAX => delays.iter().map(|(period, delayed)| self.of_delay(*period, delayed)).collect(),
+            count => vec![Figure::Text(format!("the run had {count} delays; `shrink` finds those that matter"))],
         };
+        figures.extend(self.of_failure(delays.len()).into_iter().map(Figure::Text));
+        Figures(figures)
+    }
+
+    fn of_failure(&self, delays: usize) -> Vec<String> {
+        let Explanation { failure, record, calm, folder, .. } = *self;
+        let mut lines = Vec::new();
         // Before it is shrunk, a case has all tests of its seed.
-        if let ([earlier @ .., _], 1..=EXPLAINED_MAX) = (self.tests, delays.len())
+        if let ([earlier @ .., _], 1..=EXPLAINED_MAX) = (self.tests, delays)
             && record.is_partial
             && !earlier.is_empty()
         {
@@ -54,7 +61,7 @@ impl Explanation<'_> {
         if let Some(Ending::Hung(time)) = failure.ending {
             lines.push(format!("then {subject} did not end within {} s, and these threads were left:", time.as_secs()));
             let threads = places::of(record, folder).into_iter().take(HANGING_THREADS_MAX);
-            lines.extend(threads.flat_map(|it| with_frames(&it.state, &it)));
+            threads.for_each(|it| lines.extend(stack(&it).below(format!("  {}", it.state))));
         } else {
             let how =
                 if let Some(Ending::Failed(how)) = &failure.ending { format!(" (it {how})") } else { String::new() };
@@ -88,28 +95,29 @@ impl Explanation<'_> {
         }
     }
 
-    fn of_delay(&self, period: usize, delayed: &Delayed) -> Vec<String> {
+    fn of_delay(&self, period: usize, delayed: &Delayed) -> Figure {
+        if delayed.place == DelayPlace::Anywhere {
+            return Figure::Text(describe(delayed));
+        }
         let at = |moment| Some(places::of(&(self.again)(Question::Threads(period, moment))?, self.folder));
         let moments = [Moment::End(delayed.delay.key), Moment::Beginning(delayed.delay.key)];
-        let moments = moments.into_iter().filter(|_| delayed.place != DelayPlace::Anywhere);
-        let threads = moments.filter_map(at).find(|threads| !threads.is_empty()).unwrap_or_default();
+        let threads = moments.into_iter().filter_map(at).find(|threads| !threads.is_empty()).unwrap_or_default();
         let (own, others): (Vec<_>, Vec<_>) = threads.into_iter().partition(|it| it.id == delayed.thread.id);
         let line = own.first().and_then(|it| it.own_line.as_ref()).map(|line| format!(", at {line}"));
-        let mut lines = vec![describe(delayed) + &line.unwrap_or_default()];
-        lines.extend(own.iter().flat_map(|it| &it.frames).map(|frame| format!("    {frame}")));
+        let sentence = describe(delayed) + &line.unwrap_or_default();
+        let frames = own.into_iter().flat_map(|it| it.frames).collect();
         // The helpers of Node.js only compile and collect garbage.
         let is_of_program = |thread: &ThreadPlace| {
             thread.frames.iter().any(|it| !it.starts_with("in node::") && !it.starts_with("in v8::"))
         };
-        for thread in others.iter().filter(|it| it.has_run && is_of_program(it)).take(OTHER_THREADS_MAX) {
-            lines.extend(with_frames(&format!("meanwhile, {} ran on to:", thread.name), thread));
-        }
-        lines
+        let others = others.iter().filter(|it| it.has_run && is_of_program(it)).take(OTHER_THREADS_MAX);
+        let thread = ThreadStack { name: delayed.thread.to_string(), frames };
+        Figure::Delay { sentence, thread, others: others.map(stack).collect() }
     }
 }
 
-fn with_frames(heading: &str, thread: &ThreadPlace) -> Vec<String> {
-    [format!("  {heading}")].into_iter().chain(thread.frames.iter().map(|frame| format!("    {frame}"))).collect()
+fn stack(thread: &ThreadPlace) -> ThreadStack {
+    ThreadStack { name: thread.name.clone(), frames: thread.frames.clone() }
 }
 
 /// Returns one sentence about a test that fails without delays.

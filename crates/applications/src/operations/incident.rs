@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use campaign::figure::Figures;
 use campaign::{IncidentKind, Reaction, ServerError};
 use programs::host::transcript::{Call, Protocol, Transcript};
 use sim::{Time, content_hash};
@@ -83,14 +84,14 @@ impl IncidentBuilder<'_> {
         let without_route = of_suspects.iter().chain([&own]).filter(|_| route.is_some());
         let time = (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time);
         let mut comparison =
-            SideBySide { request: run.request, fault: run.fault, last, resource }.lines(calm, disturbed);
-        comparison.extend(rows::lines("without the fault", differences));
+            SideBySide { request: run.request, fault: run.fault, last, resource }.figures(calm, disturbed);
+        comparison.extend(rows::figures("without the fault", differences));
         let differing = [differences, beside_twice].into_iter().filter(|it| !it.is_empty());
         Verdict::Found(Box::new(ServerError {
             is_outage: is_silent_wait,
             heads: without_route.map(|mistake| KeyMark::Operation.key(*mistake)).collect(),
             aliases: of_suspects.iter().copied().map(with_route).collect(),
-            comparison,
+            comparison: Figures(comparison),
             differing: differing.map(tables).collect(),
             ..application.incident(kind, with_route(own), node, time, self.sentence(bug, disturbed))
         }))

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use campaign::figure::{Figure, RowPair, clipped};
 use stores::compare::{Difference, DifferenceKind, REDIS_KEY, Record};
 
-use super::side_by_side::clipped;
-
-const LINES_MAX: usize = 4;
+const ROWS_MAX: usize = 4;
 const LINE_MAX: usize = 116;
-const VALUE_MAX: usize = 32;
 
-/// Returns one line for each of a few differences, below a heading that names the reference run. The tables take turns, so that a cache
-/// hides no damage.
-pub(super) fn lines(reference: &str, differences: &[Difference]) -> Vec<String> {
+/// The length of a value in a sentence, and in the table of a page.
+const VALUE_MAX: usize = 32;
+const CELL_MAX: usize = 200;
+
+/// Shows a few of the differences to a reference run. The tables take turns, so that a cache hides no damage.
+pub(super) fn figures(reference: &str, differences: &[Difference]) -> Vec<Figure> {
     let (mut turns, mut ordered) = (BTreeMap::<_, usize>::new(), Vec::new());
     for difference in differences {
         let turn = turns.entry(&difference.row().table).or_default();
@@ -20,16 +21,37 @@ pub(super) fn lines(reference: &str, differences: &[Difference]) -> Vec<String> 
         *turn += 1;
     }
     ordered.sort_by_key(|(turn, _)| *turn);
-    let (shown, rest) = ordered.split_at(LINES_MAX.min(ordered.len()));
+    let (shown, rest) = ordered.split_at(ROWS_MAX.min(ordered.len()));
     let unseen = Vec::from_iter(rest.iter().filter(|(turn, _)| *turn == 0).map(|(_, it)| plain(&it.row().table.name)));
     let also = if unseen.is_empty() { String::new() } else { format!(", also in {}", unseen.join(", ")) };
-    let more = (!rest.is_empty()).then(|| format!("and {} more{also}", rest.len()));
-    let lines = shown.iter().map(|(_, it)| line(it)).chain(more).map(|it| clipped(&format!("  {it}"), LINE_MAX));
-    let heading = (!differences.is_empty()).then(|| format!("the data, beside those {reference}:"));
-    heading.into_iter().chain(lines).collect()
+    let more = (!rest.is_empty()).then(|| Figure::Text(clipped(&format!("  and {} more{also}", rest.len()), LINE_MAX)));
+    let rows = Vec::from_iter(shown.iter().map(|(_, it)| pair(it)));
+    let data = (!rows.is_empty()).then(|| Figure::Data { reference: reference.to_owned(), rows });
+    data.into_iter().chain(more).collect()
 }
 
-fn line(difference: &Difference) -> String {
+/// Of a row that both runs have, it shows the key and the one column. Other columns can differ by chance, as a time does.
+fn pair(difference: &Difference) -> RowPair {
+    let Difference { usual, found, column, .. } = difference;
+    let (row, sentence) = (difference.row(), sentence(difference));
+    let (Some(column), Some(usual), Some(found)) = (column, usual, found) else {
+        let columns = Vec::from_iter(row.key.keys().chain(row.values.keys()));
+        let values = |row: &Record| columns.iter().map(|it| clipped(&value(row, it), CELL_MAX)).collect();
+        let (usual, found) = (usual.as_ref().map(values), found.as_ref().map(values));
+        return RowPair { sentence, columns: columns.iter().map(|it| plain(it)).collect(), usual, found };
+    };
+    let key = || identity(row, column).map(|it| clipped(&value(row, it), CELL_MAX));
+    let values = from_difference([usual, found].map(|it| value(it, column)), CELL_MAX);
+    let [usual, found] = values.map(|value| Some(key().chain([value]).collect()));
+    RowPair { sentence, columns: identity(row, column).chain([column]).map(|it| plain(it)).collect(), usual, found }
+}
+
+/// Returns the columns that tell which row differs in this one.
+fn identity<'a>(row: &'a Record, column: &str) -> impl Iterator<Item = &'a String> {
+    if row.key.is_empty() { &row.values } else { &row.key }.keys().filter(move |it| *it != column).take(2)
+}
+
+fn sentence(difference: &Difference) -> String {
     let row = difference.row();
     let table = plain(&row.table.name);
     let Some(column) = &difference.column else {
@@ -44,9 +66,8 @@ fn line(difference: &Difference) -> String {
     };
     let values =
         [&difference.usual, &difference.found].map(|it| it.as_ref().map(|it| value(it, column)).unwrap_or_default());
-    let [usual, found] = from_difference(values);
-    let identity =
-        cells(row, if row.key.is_empty() { &row.values } else { &row.key }.keys().filter(|it| *it != column).take(2));
+    let [usual, found] = from_difference(values, VALUE_MAX);
+    let identity = cells(row, identity(row, column));
     format!(
         "{table}: {} is {found}, not {usual}{}{identity}",
         plain(column),
@@ -55,12 +76,12 @@ fn line(difference: &Difference) -> String {
 }
 
 /// Cuts two long values so that they still differ.
-fn from_difference(values: [String; 2]) -> [String; 2] {
+fn from_difference(values: [String; 2], len_max: usize) -> [String; 2] {
     let common = values[0].bytes().zip(values[1].bytes()).take_while(|(one, other)| one == other).count();
-    let start = if values.iter().all(|it| it.len() <= VALUE_MAX) { 0 } else { common.saturating_sub(VALUE_MAX / 4) };
+    let start = if values.iter().all(|it| it.len() <= len_max) { 0 } else { common.saturating_sub(len_max / 4) };
     values.map(|text| match text.floor_char_boundary(start) {
-        0 => clipped(&text, VALUE_MAX),
-        start => clipped(&format!("...{}", &text[start..]), VALUE_MAX),
+        0 => clipped(&text, len_max),
+        start => clipped(&format!("...{}", &text[start..]), len_max),
     })
 }
 
@@ -89,6 +110,7 @@ fn plain(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use campaign::figure::Figures;
     use stores::compare::{Changes, Noise, compare};
     use stores::{Cell, Row};
 
@@ -105,6 +127,10 @@ mod tests {
         let mut changes = Changes::default();
         changes.extend(0, rows.iter().map(row).collect(), Vec::new());
         changes
+    }
+
+    fn lines(reference: &str, differences: &[Difference]) -> Vec<String> {
+        Figures(figures(reference, differences)).lines()
     }
 
     fn shown(usual: &[&[(&str, &str)]], found: &[&[(&str, &str)]]) -> Vec<String> {
@@ -131,6 +157,17 @@ mod tests {
         let [usual, found] = ["recent: 2 1", "recent: 1"].map(|end| format!("{} {end}", "a long setting ".repeat(3)));
         let line = shown(&[&[("id", "1"), ("text", &usual)]], &[&[("id", "1"), ("text", &found)]]);
         assert_eq!(line, ["  t: text is ...recent: 1, not ...recent: 2 1, at id=1"]);
+    }
+
+    #[test]
+    fn table_has_the_key_and_the_column_that_differs_but_no_secret() {
+        let row = |balance| [("id", "7"), ("balance", balance), ("name", "ann"), ("password", "hunter2")];
+        let table = |usual: &[&[_]], found: &[&[_]]| {
+            let pair = pair(&compare(&changes(usual), &changes(found), &Noise::default()).unwrap()[0]);
+            [Some(pair.columns), pair.usual, pair.found].map(|cells| cells.unwrap_or_default().join(" "))
+        };
+        assert_eq!(table(&[&row("20")], &[&row("10")]), ["id balance", "7 20", "7 10"]);
+        assert_eq!(table(&[&row("20")], &[]), ["id balance name password", "7 20 ann ***", ""]);
     }
 
     #[test]

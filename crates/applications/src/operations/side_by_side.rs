@@ -1,14 +1,16 @@
 //! Shows an operation in two columns: without the fault, and with it.
 
+use campaign::figure::{COLUMN_WIDTH, Cell, Figure, clipped};
 use programs::host::transcript::{Call, Transcript};
 use sim::sweep::Purpose;
 
 use super::operation::{Damage, Disturbance, Operation};
 use super::resource::Resource;
 
-/// Two columns fit into a terminal of 120.
-pub(super) const WIDTH: usize = 57;
 const RESULT_MAX: usize = 18;
+
+/// A terminal shows only the beginning of a statement, and a page this much.
+const STATEMENT_MAX: usize = 1_000;
 
 /// An operation with more requests shows only its writes and the fault, and at most twice as many of these.
 const CALLS_MAX: usize = 8;
@@ -23,22 +25,21 @@ pub(super) struct SideBySide {
 }
 
 impl SideBySide {
-    pub(super) fn lines(&self, calm: &Transcript, disturbed: &Transcript) -> Vec<String> {
+    pub(super) fn figures(&self, calm: &Transcript, disturbed: &Transcript) -> Vec<Figure> {
         let (left, right) = (self.parts(calm, None), self.parts(disturbed, Some(self.fault)));
-        let mut rows = vec![("without the fault", "with the fault")];
+        let mut rows = Vec::new();
         for part in 0..left.len().max(right.len()) {
-            let [left, right] = [&left, &right].map(|side| side.get(part).map_or(&[][..], Vec::as_slice));
-            let cell = |side, row| <[String]>::get(side, row).map_or("", String::as_str);
-            rows.extend((0..left.len().max(right.len())).map(|row| (cell(left, row), cell(right, row))));
+            let sides = [&left, &right].map(|side| side.get(part).map_or(&[][..], Vec::as_slice));
+            let cells = |row: usize| sides.map(|side| side.get(row).cloned().unwrap_or_default());
+            rows.extend((0..sides[0].len().max(sides[1].len())).map(cells));
         }
-        let width = rows.iter().map(|(left, _)| left.len()).max().unwrap_or(0);
-        let request = self.request.map(|it| clipped(&disturbed.calls[it].text, 2 * WIDTH));
-        let rows = rows.iter().map(|(left, right)| format!("{left:width$} | {right}").trim_end().to_owned());
-        request.into_iter().chain(rows).collect()
+        let request = self.request.map(|it| Figure::Text(clipped(&disturbed.calls[it].text, 2 * COLUMN_WIDTH)));
+        let headings = ["without the fault", "with the fault"].map(str::to_owned);
+        request.into_iter().chain([Figure::Columns { headings, rows }]).collect()
     }
 
-    /// Returns the lines of one column, in parts that begin in the same row in both.
-    fn parts(&self, transcript: &Transcript, fault: Option<Disturbance>) -> Vec<Vec<String>> {
+    /// Returns the cells of one column, in parts that begin in the same row in both.
+    fn parts(&self, transcript: &Transcript, fault: Option<Disturbance>) -> Vec<Vec<Cell>> {
         let all = &transcript.calls;
         let Some(request) = self.request else {
             let own =
@@ -50,24 +51,21 @@ impl SideBySide {
         };
         let operation = |position: usize, fault| {
             let Operation { request, calls: own, .. } = Operation::at(all, position);
-            [calls(&own, self.fault.call, fault), vec![response(request)]]
+            [calls(&own, self.fault.call, fault), vec![Cell::Response(response(request))]]
         };
         let mut parts = Vec::from(operation(request, fault));
         match (self.resource, transcript.samples.first().zip(transcript.samples.last()), transcript.sent.last()) {
             (Some(Resource::Pool), _, Some(last)) => {
-                parts.push(vec![format!("the last of {} such requests:", transcript.sent.len())]);
+                parts.push(vec![Cell::Note(format!("the last of {} such requests:", transcript.sent.len()))]);
                 parts.extend(operation(*last, None));
             }
             (Some(resource), Some((first, last)), _) => {
                 let (name, count) = (resource.name(), transcript.sent.len());
-                parts.push(vec![format!(
-                    "{name}: {}, and {} after {count} such requests",
-                    resource.of(first),
-                    resource.of(last)
-                )]);
+                let (first, last) = (resource.of(first), resource.of(last));
+                parts.push(vec![Cell::Note(format!("{name}: {first}, and {last} after {count} such requests"))]);
             }
             (.., Some(retry)) => {
-                parts.push(vec!["the same request again:".to_owned()]);
+                parts.push(vec![Cell::Note("the same request again:".to_owned())]);
                 parts.extend(operation(*retry, None));
             }
             _ => {}
@@ -78,14 +76,14 @@ impl SideBySide {
 
 pub(super) fn response(request: &Call) -> String {
     match &request.end {
-        Some(end) if end.status.is_some() => clipped(&format!("-> {}", end.text), WIDTH),
-        Some(_) => "-> closes the connection".to_owned(),
-        None => "-> no response".to_owned(),
+        Some(end) if end.status.is_some() => clipped(&end.text, COLUMN_WIDTH - "-> ".len()),
+        Some(_) => "closes the connection".to_owned(),
+        None => "no response".to_owned(),
     }
 }
 
 /// `struck` is the position of the call that gets the fault in one of the columns.
-fn calls(all: &[(usize, &Call)], struck: usize, fault: Option<Disturbance>) -> Vec<String> {
+fn calls(all: &[(usize, &Call)], struck: usize, fault: Option<Disturbance>) -> Vec<Cell> {
     let damage = |position: usize| fault.filter(|it| it.call == position).map(|it| it.damage);
     let least = if all.iter().filter(|(_, it)| it.purpose != Purpose::Handshake).count() > CALLS_MAX {
         Purpose::Write
@@ -97,27 +95,26 @@ fn calls(all: &[(usize, &Call)], struck: usize, fault: Option<Disturbance>) -> V
     let shown = Vec::from_iter(all.iter().filter(is_shown));
     // That call must be among them, and in the same row of both columns.
     let first = shown.iter().position(|(position, _)| *position == struck).map_or(0, |at| at.saturating_sub(CALLS_MAX));
-    let mut lines = Vec::from_iter(
-        shown.iter().skip(first).take(2 * CALLS_MAX).map(|(position, call)| line(call, damage(*position))),
+    let mut cells = Vec::from_iter(
+        shown.iter().skip(first).take(2 * CALLS_MAX).map(|(position, call)| cell(call, damage(*position))),
     );
-    let others = all.iter().filter(|(_, it)| it.purpose != Purpose::Handshake).count().saturating_sub(lines.len());
-    lines.extend((others > 0).then(|| format!("  and {others} other requests")));
-    lines
+    let others = all.iter().filter(|(_, it)| it.purpose != Purpose::Handshake).count().saturating_sub(cells.len());
+    cells.extend((others > 0).then(|| Cell::Note(format!("  and {others} other requests"))));
+    cells
 }
 
-fn line(call: &Call, damage: Option<Damage>) -> String {
-    let response = result(call);
-    let result = match damage {
-        None => response,
-        Some(Damage::LostRequest) => "[request lost]".to_owned(),
-        Some(Damage::Refusal) => format!("{response} [injected]"),
-        Some(Damage::LostResponse | Damage::Silence) => format!("{response} [response lost]"),
-        Some(Damage::Delay) => format!("{response} [late]"),
-        Some(Damage::Kill) => "[killed]".to_owned(),
-        Some(Damage::BusyDatabase) => "[locked]".to_owned(),
-        Some(Damage::FullDisk) => "[disk full]".to_owned(),
+fn cell(call: &Call, damage: Option<Damage>) -> Cell {
+    let Some(damage) = damage else { return statement(&call.text, result(call), None) };
+    let (has_result, mark) = match damage {
+        Damage::LostRequest => (false, "request lost"),
+        Damage::Refusal => (true, "injected"),
+        Damage::LostResponse | Damage::Silence => (true, "response lost"),
+        Damage::Delay => (true, "late"),
+        Damage::Kill => (false, "killed"),
+        Damage::BusyDatabase => (false, "locked"),
+        Damage::FullDisk => (false, "disk full"),
     };
-    statement(&call.text, &result)
+    statement(&call.text, if has_result { result(call) } else { String::new() }, Some(mark))
 }
 
 pub(super) fn result(call: &Call) -> String {
@@ -126,20 +123,11 @@ pub(super) fn result(call: &Call) -> String {
     clipped(&campaign::masked_value(keys, &end.text), RESULT_MAX)
 }
 
-/// Returns the line of a call, which fits into a column.
-pub(super) fn statement(text: &str, result: &str) -> String {
-    format!("  {} -> {result}", clipped(&masked(text), WIDTH - "   -> ".len() - result.len()))
+pub(super) fn statement(text: &str, result: String, mark: Option<&'static str>) -> Cell {
+    Cell::Call { text: clipped(&masked(text), STATEMENT_MAX), result, mark }
 }
 
 /// A secret that the printer masked would shift the columns, and one that is clipped first would show in part.
 pub(super) fn masked(text: &str) -> String {
     campaign::masked_value(std::iter::empty(), text)
-}
-
-pub(super) fn clipped(text: &str, len_max: usize) -> String {
-    if text.len() <= len_max {
-        text.to_owned()
-    } else {
-        format!("{}...", &text[..text.floor_char_boundary(len_max - 3)])
-    }
 }

@@ -19,7 +19,7 @@ impl Context<'_> {
             view::page(&runs, &stored, &replay, why).map_err(|error| Error::about(which.name(), error))?;
         let path = arguments.out.as_ref().map_or_else(|| self.page_path(&stored), |path| self.program.path(path));
         view::write(&path, &page).map_err(|error| Error::io(&path, error))?;
-        print_line!("{} shows {} events", self.place.shown(&path).display(), outcome.events);
+        print_line!("{} shows a run of {} events", self.place.shown(&path).display(), outcome.events);
         if !arguments.no_open && open::that_detached(&path).is_err() {
             eprintln!("sim: no browser can be started here: open the file yourself");
         }

@@ -40,7 +40,8 @@ impl Pipeline<'_> {
             if let Some(Ok(rerun)) = unless_interrupted(|| Rerun::for_report(&runs, &small.stored.case)) {
                 // An error is ignored, because the end of the campaign writes this file again.
                 _ = corpus::write(path, &corpus::with_origin(&small, finder));
-                let lines = rerun.errors.test_news.story.iter().map(|line| format!("\n  {}", plain(line)));
+                let lines =
+                    rerun.errors.test_news.story.lines().into_iter().map(|line| format!("\n  {}", plain(&line)));
                 let headline = format!("{}: {}", scenario.name(), plain(&small.finding.message()));
                 runs.watchdog.progress().print(&(headline + &String::from_iter(lines)));
             }

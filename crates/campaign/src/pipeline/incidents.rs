@@ -211,6 +211,7 @@ mod tests {
     use sim::{NodeId, Time};
 
     use super::*;
+    use crate::figure::Figures;
 
     #[test]
     fn announcements_repeat_nothing_and_leave_room_for_a_more_serious_incident() {
@@ -227,7 +228,7 @@ mod tests {
             unexplained: None,
             exit_key: None,
             stands_for: None,
-            comparison: Vec::new(),
+            comparison: Figures::default(),
             differing: Vec::new(),
             aliases: Vec::new(),
         };

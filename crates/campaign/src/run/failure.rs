@@ -16,6 +16,7 @@ use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
+use crate::figure::Figures;
 use crate::promise;
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::triage::{self, Acceptance, FailedRunKey, FailureKey, GroupKey, Similarity, SuspectedFaults, SweptFault};
@@ -49,7 +50,7 @@ pub struct Failure {
     /// other errors matter.
     pub(crate) exit: Option<Box<ServerError>>,
     /// The [columns](ServerError::comparison) of the incident at which it has ended, for such a report.
-    pub(crate) comparison: Vec<String>,
+    pub(crate) comparison: Figures,
     /// That of its run, if it is a failed test of a fresh seed.
     pub(crate) trail: Option<Arc<TestTrail>>,
 }
@@ -121,7 +122,7 @@ impl Failure {
             shrink_time: None,
             accepted: accepted(scenario, &stored.case, stored.swept_fault, outcome),
             exit: None,
-            comparison: Vec::new(),
+            comparison: Figures::default(),
             trail: None,
             stored: Box::new(results),
         })

@@ -7,6 +7,7 @@ use sim::{Case, Delay, End, Expansion, Finding, Outcome, Seed};
 
 use super::StoredCase;
 use super::test_choice::TestChoice;
+use crate::figure::Figures;
 use crate::scenario::Scenario;
 
 /// The signature of a test that has failed.
@@ -55,7 +56,7 @@ pub struct TestNews {
     /// What has led to the failures.
     pub trail: Arc<TestTrail>,
     /// The cause and the output of the outcome's failure. Only a run for a report has them.
-    pub story: Vec<String>,
+    pub story: Figures,
 }
 
 /// The tests and the delays of a run. With these, the search for a small case need not repeat that run.

@@ -129,7 +129,7 @@ health_checks! {
         "report the order of effects by `Modelled::effect`, use more objects, or let fewer operations time out";
     /// Faults disturbed requests that write, and the automatic checks could judge none of them.
     WritesNotJudged = "writes_not_judged", Other, Gap,
-        "Squall needs one request at a time, and HTTP, PostgreSQL or Redis without TLS or scripts; take long polls and parallel requests out of the load, or add a `check`";
+        "Squall needs one request at a time, and HTTP, PostgreSQL, MySQL, SQLite or Redis without TLS; take long polls and parallel requests out of the load, or add a `check`";
     /// The round of `--quick` had no write to disturb.
     NoWriteSeen = "no_write_seen", Other, Gap,
         "let the load change data in PostgreSQL, MySQL, Redis, SQLite or a service of HTTP, or use --time in place of --quick";

@@ -16,6 +16,7 @@ use super::routine::Routine;
 use super::strike::{Kill, Strike, action, gloss};
 use super::transcript::{Printed, Transcript};
 use super::work::Work;
+use crate::figure::Figures;
 use crate::logs::{Kind, plain};
 use crate::rows::{Row, Tone};
 use crate::run::Failure;
@@ -83,8 +84,8 @@ pub(super) type Line = (Option<Time>, &'static str, String);
 #[derive(Default)]
 pub(crate) struct Account {
     pub(super) lines: Vec<Line>,
-    /// The lines without a title below them: the two runs of an operation side by side, or the story of a flaky test.
-    pub(super) details: Vec<String>,
+    /// What stands below them: the two runs of an operation side by side, or the story of a flaky test.
+    pub(crate) details: Figures,
 }
 
 impl Account {
@@ -95,10 +96,15 @@ impl Account {
         self.lines.is_empty() && self.details.is_empty()
     }
 
-    /// Returns its lines for a file or a page.
+    /// Returns the time, the title and the text of each line, for a page.
+    pub(crate) fn steps(&self) -> impl Iterator<Item = Line> {
+        self.lines.iter().map(|(time, title, text)| (*time, *title, plain(&abridged(text))))
+    }
+
+    /// Returns its lines for a file.
     pub(crate) fn texts(&self) -> Vec<String> {
         let text = |line: &Line| format!("{:1$} {2}", format!("{}:", line.1), Account::TITLE_WIDTH, timed(line));
-        self.lines.iter().map(text).chain(self.details.iter().cloned()).map(|text| plain(&text)).collect()
+        self.lines.iter().map(text).chain(self.details.lines()).map(|text| plain(&text)).collect()
     }
 
     /// Returns its lines below a heading, with the titles in a column of this width.
@@ -111,7 +117,11 @@ impl Account {
                 timed(line),
             )
         };
-        self.lines.iter().map(row).chain(self.details.iter().map(|line| format!("  {line}").into())).collect()
+        self.lines
+            .iter()
+            .map(row)
+            .chain(self.details.lines().into_iter().map(|line| format!("  {line}").into()))
+            .collect()
     }
 }
 

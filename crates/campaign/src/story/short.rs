@@ -23,9 +23,6 @@ const EVIDENCE_CHARACTERS_MAX: usize = 200;
 /// The last events that stand for the cause of a failure without a fault.
 const LAST_EVENTS_MAX: usize = 3;
 
-/// Explains "the heal", which findings use without a definition.
-const HEAL: &str = "the moment at which the faults end. From then on, the system must recover";
-
 /// A failure in the last lines of a campaign or a test.
 pub(crate) struct ShortReport {
     /// What comes before these lines, such as the events of state machines. An empty line ends each paragraph.
@@ -55,6 +52,12 @@ enum Urgency {
 }
 
 impl FailureReport {
+    /// Explains "the heal", if the finding has these words.
+    pub(crate) fn heal(&self) -> Option<&'static str> {
+        let meaning = "the moment at which the faults end. From then on, the system must recover";
+        self.block.sentence.contains(" the heal").then_some(meaning)
+    }
+
     /// Returns the short form, with `further` lines above its commands. `file` has the whole report.
     pub(crate) fn short(&self, further: &[(&str, String)], file: Option<&Path>) -> ShortReport {
         let (block, no_facts) = (&self.block, RunFacts::default());
@@ -76,7 +79,7 @@ impl FailureReport {
         let mut parts: Vec<(Urgency, Vec<Row>)> = vec![
             (Urgency::Essential, head),
             (Urgency::Sentence, sentence.collect()),
-            (Urgency::Sentence, labelled("heal", block.sentence.contains(" the heal").then_some(HEAL))),
+            (Urgency::Sentence, labelled("heal", self.heal())),
             (Urgency::Essential, labelled("known", &block.known_as)),
             (Urgency::Essential, cause.rows(LABEL_WIDTH)),
             (Urgency::Script, facts.script_lines()),

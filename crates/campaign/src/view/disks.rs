@@ -1,8 +1,9 @@
 //! The unsynced changes of a disk.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
-use sim::{DiskEvent, Request};
+use sim::{DiskEvent, NameChange, Request};
 
 /// The number of files that the state of a disk names.
 const FILES_SHOWN: usize = 5;
@@ -12,9 +13,17 @@ const FILES_SHOWN: usize = 5;
 /// A program can write a log for the whole run and never sync it. So no event may visit all changes.
 #[derive(Default)]
 pub(super) struct Unsynced {
-    /// The changes of each file that has any.
-    files: Vec<BTreeMap<Request, Change>>,
+    /// The changes of each file and folder that has any.
+    files: BTreeMap<Place, BTreeMap<Request, Change>>,
     totals: Totals,
+}
+
+/// What a program must sync to keep a change.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    File(Option<u16>),
+    /// The request for a new name does not say in which folder that is. So a folder has its name here, as in a sentence.
+    Folder(String),
 }
 
 struct Change {
@@ -35,13 +44,23 @@ impl Unsynced {
     /// Follows a disk event. Returns the new state in words if it has changed.
     pub(super) fn follow(&mut self, event: &DiskEvent, file: impl Fn(Request) -> String) -> Option<String> {
         match *event {
-            DiskEvent::Wrote { request, len, .. } => self.add(request, Change { name: file(request), bytes: len }),
-            DiskEvent::Truncated { request, .. } | DiskEvent::Renamed { request, .. } => {
-                self.add(request, Change { name: file(request), bytes: 0 });
+            DiskEvent::Wrote { request, len, .. } => {
+                self.add(Place::File(request.file()), request, Change { name: file(request), bytes: len });
+            }
+            DiskEvent::Truncated { request, .. } => {
+                self.add(Place::File(request.file()), request, Change { name: file(request), bytes: 0 });
+            }
+            DiskEvent::Renamed { request, ref change } => {
+                let name = folder_of(change).map_or_else(|| file(request), |folder| format!("`{folder}`"));
+                self.add(Place::Folder(name.clone()), request, Change { name, bytes: 0 });
             }
             DiskEvent::Synced { request } => {
                 let before = self.totals.changes;
-                self.settle(request);
+                let places = match request.file() {
+                    None => self.files.keys().cloned().collect(),
+                    number => vec![Place::File(number), Place::Folder(file(request))],
+                };
+                places.iter().for_each(|place| self.settle(place, request));
                 return (self.totals.changes < before).then(|| self.totals.describe());
             }
             _ => return None,
@@ -55,30 +74,31 @@ impl Unsynced {
         self.totals.describe()
     }
 
-    fn add(&mut self, request: Request, change: Change) {
+    fn add(&mut self, place: Place, request: Request, change: Change) {
         self.totals.add(&change);
-        match self.position(request) {
-            // An exchange is two renames with one request.
-            Some(at) => self.files[at].insert(request, change).iter().for_each(|old| self.totals.remove(old)),
-            None => self.files.push(BTreeMap::from([(request, change)])),
-        }
+        // An exchange is two renames with one request.
+        let replaced = self.files.entry(place).or_default().insert(request, change);
+        replaced.iter().for_each(|old| self.totals.remove(old));
     }
 
-    fn settle(&mut self, sync: Request) {
-        let Some(at) = self.position(sync) else { return };
-        while let Some(first) = self.files[at].first_entry().filter(|first| sync.settles(*first.key())) {
+    fn settle(&mut self, place: &Place, sync: Request) {
+        let Some(changes) = self.files.get_mut(place) else { return };
+        while let Some(first) = changes.first_entry().filter(|first| *first.key() <= sync) {
             self.totals.remove(&first.remove());
         }
-        if self.files[at].is_empty() {
-            self.files.remove(at);
+        if changes.is_empty() {
+            self.files.remove(place);
         }
     }
+}
 
-    /// Finds the file of a request. The newest files are the likeliest.
-    fn position(&self, request: Request) -> Option<usize> {
-        let is_of_same_file = |other: &Request| request.settles(*other) || other.settles(request);
-        self.files.iter().rposition(|changes| changes.keys().next().is_some_and(is_of_same_file))
-    }
+/// The names of a state machine's files are no paths.
+fn folder_of(change: &NameChange) -> Option<&str> {
+    let name = match change {
+        NameChange::Create { name, .. } | NameChange::Rename { to: name, .. } | NameChange::Remove { name } => name,
+        _ => return None,
+    };
+    Path::new(name).parent().filter(|folder| folder.is_absolute())?.to_str()
 }
 
 impl Totals {

@@ -3,12 +3,14 @@
 //! | module | content |
 //! |---|---|
 //! | `recording` | the records of a run, in the form that the page reads |
+//! | `rows` | the columns of that form |
 //! | `disks` | the unsynced changes of each disk |
 //!
 //! The page itself is in the folder `viewer`. It needs no other file and no network.
 
 mod disks;
 mod recording;
+mod rows;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -19,6 +21,7 @@ use sim::{Finding, Outcome, Part, Record, RunOptions, Seed, StateLog, StoryLine,
 
 use self::recording::Recording;
 use crate::environment::outputs;
+use crate::figure::Figure;
 use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs, StoredCase};
@@ -26,16 +29,22 @@ use crate::secrets::masked_json;
 use crate::story::{FailureReport, ReplayCommand};
 
 const PAGE: &str = include_str!("../../viewer/page.html");
+/// The page of a campaign has the same colours.
+pub(crate) const COLOURS: &str = include_str!("../../viewer/colours.css");
 const STYLE: &str = include_str!("../../viewer/style.css");
 /// The scripts, each after those that it uses.
-const SCRIPTS: [&str; 8] = [
+const SCRIPTS: [&str; 12] = [
     include_str!("../../viewer/run.js"),
+    include_str!("../../viewer/dom.js"),
     include_str!("../../viewer/causes.js"),
-    include_str!("../../viewer/rows.js"),
+    include_str!("../../viewer/filters.js"),
+    include_str!("../../viewer/address.js"),
+    include_str!("../../viewer/search.js"),
     include_str!("../../viewer/diagram.js"),
     include_str!("../../viewer/moment.js"),
     include_str!("../../viewer/logs.js"),
-    include_str!("../../viewer/likelihood.js"),
+    include_str!("../../viewer/overview.js"),
+    include_str!("../../viewer/heading.js"),
     include_str!("../../viewer/main.js"),
 ];
 
@@ -52,7 +61,8 @@ pub(crate) fn page(
     let report = failure.map(|it| FailureReport::of(runs, &it, None, &ReplayCommand::Other(replay.to_owned())));
     let cause = report.as_ref().and_then(|report| report.story.as_ref());
     let is_unusual = |line: &str| cause.is_some_and(|cause| cause.unusual.contains(line));
-    let (mut recording, mut times) = (Recording::new(case, outcome.events), Vec::new());
+    let story = cause.into_iter().flat_map(|cause| &cause.events.lines).map(|line| line.event);
+    let (mut recording, mut times) = (Recording::new(case, &outcome, story.collect()), Vec::new());
     let log = Arc::new(StateLog::new(outcome.events));
     let mut observe = |record: &Record| {
         recording.add(record, is_unusual);
@@ -61,9 +71,9 @@ pub(crate) fn page(
     };
     runs.run_logging_states(case, RunOptions { trace: Some(&mut observe), ..RunOptions::default() }, &log)?;
     let mut view = View::new(stored, replay, recording.finish());
-    if let Some(violation) = outcome.violation() {
-        view = view.with_failure(violation, report.as_ref());
-        if let Some((cause, report)) = cause.zip(report.as_ref()) {
+    if let Some((violation, report)) = outcome.violation().zip(report.as_ref()) {
+        view = view.with_failure(violation, report);
+        if let Some(cause) = cause {
             let items = case.plan.items.iter().map(|item| report.wording.item(item));
             view.plan = items.chain(cause.starvations.iter().cloned()).collect();
         }
@@ -119,20 +129,28 @@ struct Curve {
 #[derive(Serialize)]
 struct Broken<'a> {
     signature: &'a str,
+    /// What its property has promised.
+    promise: &'a str,
     explanation: String,
-    /// The cause in a few lines.
-    opening: Vec<String>,
+    /// The meaning of a term of the explanation.
+    heal: Option<&'static str>,
+    /// The cause in a few lines. Each has its time, its title and its text.
+    cause: Vec<(Option<u64>, &'static str, String)>,
+    figures: Vec<Figure>,
+    /// What a replay prints.
+    report: String,
     /// The event of the fault at which the page opens.
     fault: Option<u64>,
     event: u64,
-    story: Vec<Line>,
+    story: Vec<Line<'a>>,
 }
 
 /// A line of the story.
 #[derive(Serialize)]
-struct Line {
-    row: u64,
-    text: String,
+struct Line<'a> {
+    row: usize,
+    who: &'a str,
+    what: String,
     is_evidence: bool,
 }
 
@@ -144,20 +162,29 @@ impl<'a> View<'a> {
     }
 
     /// Adds the violation that ended the run.
-    fn with_failure(mut self, violation: &'a Finding, report: Option<&'a FailureReport>) -> View<'a> {
-        let cause = report.and_then(|report| report.story.as_ref());
-        let lines = cause.into_iter().flat_map(|cause| &cause.events.lines);
-        let line = |line: &StoryLine| {
-            let row = self.run.row_of(line.record)?;
-            Some(Line { row, text: line.text.to_string(), is_evidence: line.part == Part::Evidence })
+    fn with_failure(mut self, violation: &'a Finding, report: &'a FailureReport) -> View<'a> {
+        let line = |StoryLine { record, part, text, .. }: &'a StoryLine| {
+            let row = self.run.row_of(*record)?;
+            // The operation of a built-in client can name a node by its id.
+            let what = report.wording.explanation(&text.what);
+            Some(Line { row, who: &text.who, what, is_evidence: *part == Part::Evidence })
         };
-        let story = lines.filter_map(line).collect();
-        let Finding { signature, event, .. } = violation;
-        let explanation = plain(&report.map_or_else(|| violation.message(), FailureReport::sentence));
-        // The story of state machines is their cause.
-        let opening = report.filter(|it| !it.opening.is_empty()).map(|it| it.cause.texts()).unwrap_or_default();
-        let fault = cause.and_then(|cause| cause.fault);
-        self.failure = Some(Broken { signature, explanation, opening, fault, event: *event, story });
+        let figure = |figure: &Figure| match figure {
+            Figure::Text(line) => Figure::Text(plain(line)),
+            other => other.clone(),
+        };
+        self.failure = Some(Broken {
+            signature: &violation.signature,
+            promise: &report.broken_promise,
+            explanation: plain(&report.sentence()),
+            heal: report.heal(),
+            cause: report.cause.steps().map(|(time, title, text)| (time.map(Time::as_nanos), title, text)).collect(),
+            figures: report.cause.details.0.iter().map(figure).collect(),
+            report: format!("{report:#}"),
+            fault: report.story.as_ref().and_then(|cause| cause.fault),
+            event: violation.event,
+            story: report.story.iter().flat_map(|cause| &cause.events.lines).filter_map(line).collect(),
+        });
         self
     }
 
@@ -174,7 +201,8 @@ impl<'a> View<'a> {
         // `</script>` in a message would end the data.
         let data = masked_json(&serde_json::to_string(self).expect("a view is plain data")).replace('<', "\\u003c");
         let title = format!("{} {}", html_escape::encode_text(&self.scenario), self.seed);
-        let parts = [("TITLE", &*title), ("STYLE", STYLE), ("DATA", &data), ("SCRIPT", &SCRIPTS.concat())];
+        let parts =
+            [("TITLE", &*title), ("STYLE", &[COLOURS, STYLE].concat()), ("DATA", &data), ("SCRIPT", &SCRIPTS.concat())];
         // Only the template has these marks, so each part is inserted before the next mark is searched.
         let mut page = String::with_capacity(PAGE.len() + data.len() + 100_000);
         let mut rest = PAGE;

@@ -1,21 +1,26 @@
 //! The records of a run, in the form that the page reads.
 //!
 //! A row is a record. Everything else refers to rows: an arrow leads from one to another, and a span covers several.
+//!
+//! Of a long run, the page keeps the end, the faults, and the surroundings of the story. One row stands for each part that is left out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use serde::Serialize;
 use sim::{
     Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, NodeId, NodeNames,
-    NodeState, OperationId, PlanEvent, ProcessEvent, Record, Status, abridged_state,
+    NodeState, OperationId, Outcome, PlanEvent, ProcessEvent, Record, Status, Time, Wording, abridged_state, wording,
 };
 
 use super::disks::Unsynced;
+use super::rows::{Kind, Rows, kind};
 use crate::logs::plain;
+use crate::quantity::counted;
 
-/// The most events of a page. It shows the end of a longer run, where the violation is.
-pub(crate) const EVENTS_MAX: u64 = 200_000;
+/// A page has this many events of the end of its run, and this many on both sides of each line of the story.
+const LAST_EVENTS: u64 = 200_000;
+const NEAR_EVENTS: u64 = 500;
 
 /// The number of characters that the states of a page share, and the bounds for the share of one.
 const STATES_WIDTH: u64 = 4_000_000;
@@ -25,14 +30,10 @@ const STATE_WIDTH_MAX: u64 = 2_000;
 /// The recorded run.
 #[derive(Serialize)]
 pub(crate) struct Recording {
-    /// The processes, clients last.
+    /// The names of the processes, clients last.
     lanes: Vec<String>,
-    /// The same with their names, such as `n2 db2`.
-    labels: Vec<String>,
-    /// The first event with rows.
-    first: u64,
-    /// The number of earlier records.
-    skipped: u64,
+    /// The number of events without a row.
+    left_out: u64,
     rows: Rows,
     /// The rows of printed lines.
     printed: Vec<u32>,
@@ -44,45 +45,6 @@ pub(crate) struct Recording {
     texts: Vec<String>,
     #[serde(skip)]
     open: Open,
-}
-
-/// The records, as columns. Columns are smaller and faster to read than objects.
-#[derive(Default, Serialize)]
-struct Rows {
-    /// The number of the event, as the difference to the row before.
-    event: Vec<u64>,
-    /// The time, as the difference to the row before.
-    time_ns: Vec<u64>,
-    /// The process; -1 for the whole cluster.
-    lane: Vec<i32>,
-    kind: Vec<Kind>,
-    text: Vec<u32>,
-    /// For the first row of an event, the events that caused it; otherwise 0.
-    scheduled: Vec<u64>,
-    previous: Vec<u64>,
-    #[serde(skip)]
-    last: (u64, u64),
-}
-
-/// The kind of a row, as its position in the list of kinds in `run.js`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Kind {
-    Fact,
-    Operation,
-    Note,
-    Status,
-    Message,
-    Input,
-    Process,
-    Disk,
-    Clock,
-    Fault,
-}
-
-impl Serialize for Kind {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_u8(*self as u8)
-    }
 }
 
 /// A message: the rows of its sending and its arrival, its fate, and the lane of its receiver.
@@ -111,6 +73,17 @@ struct Change(u32, i32, u32, u32);
 /// The state between two records.
 #[derive(Default)]
 struct Open {
+    /// The number of records so far, and the lane of the last one.
+    records: u64,
+    lane: i32,
+    /// The events of the story, the first of the last events, and the last one with a row.
+    story: BTreeSet<u64>,
+    end: u64,
+    kept: u64,
+    /// The records since the last row.
+    cut: Option<Cut>,
+    /// The end of the warm-up.
+    origin: Time,
     lanes: Vec<NodeId>,
     texts: BTreeMap<String, u32>,
     /// The messages that may still arrive, by sender, receiver, tag and occurrence.
@@ -119,11 +92,19 @@ struct Open {
     disks: BTreeMap<i32, Unsynced>,
     names: FileNames,
     hosts: NodeNames,
-    /// The properties of processes before the first row, by lane and name.
+    /// The properties of processes that have changed since the last row, by lane and name.
     state: BTreeMap<(i32, String), String>,
     /// The last printed state of each lane, and the number of characters of each.
     described: BTreeMap<i32, String>,
     state_width: usize,
+}
+
+/// Consecutive records that are left out.
+struct Cut {
+    events: u64,
+    from: Time,
+    /// The event and the time of the last one.
+    last: (u64, Time),
 }
 
 /// The reason for which a span ends.
@@ -146,16 +127,15 @@ struct OpenSpan {
 }
 
 impl Recording {
-    /// Creates the recording of a run that has this many events.
-    pub(crate) fn new(case: &Case, events: u64) -> Recording {
+    /// Creates the recording of a run, whose story has these events.
+    pub(crate) fn new(case: &Case, outcome: &Outcome, story: BTreeSet<u64>) -> Recording {
         let clients = case.workload.clients.iter().map(|client| client.id);
-        let ids: Vec<NodeId> = case.nodes.iter().copied().chain(clients).collect();
-        let state_width = (STATES_WIDTH / events.max(1)).clamp(STATE_WIDTH_MIN, STATE_WIDTH_MAX) as usize;
+        let lanes = case.nodes.iter().copied().chain(clients).collect();
+        let state_width = (STATES_WIDTH / outcome.events.max(1)).clamp(STATE_WIDTH_MIN, STATE_WIDTH_MAX) as usize;
+        let (end, origin) = (outcome.events.saturating_sub(LAST_EVENTS), outcome.plan_origin);
         Recording {
-            lanes: ids.iter().map(ToString::to_string).collect(),
-            labels: Vec::new(),
-            first: events.saturating_sub(EVENTS_MAX),
-            skipped: 0,
+            lanes: Vec::new(),
+            left_out: 0,
             rows: Rows::default(),
             printed: Vec::new(),
             unusual: Vec::new(),
@@ -163,29 +143,32 @@ impl Recording {
             spans: Vec::new(),
             changes: Vec::new(),
             texts: Vec::new(),
-            open: Open { lanes: ids, state_width, ..Open::default() },
+            open: Open { story, end, origin, lanes, state_width, ..Open::default() },
         }
     }
 
     /// Adds the next record.
     pub(crate) fn add(&mut self, record: &Record, is_unusual: impl Fn(&str) -> bool) {
         self.open.hosts.follow(record);
-        let lane = record.node.map_or(-1, |node| self.lane(node));
-        let text = self.open.names.event(record);
-        if record.event < self.first {
-            self.skipped += 1;
-            return self.follow(0, lane, record);
-        }
-        let text = self.text(&text);
-        let row = self.rows.push(record, lane, text);
-        if let Some(line) = record.log_line() {
-            self.printed.push(row);
-            self.unusual.extend(is_unusual(&line).then_some(row));
-        }
-        if row == 0 {
-            let state = mem::take(&mut self.open.state);
-            state.iter().for_each(|((lane, name), value)| self.change(0, *lane, name, value));
-        }
+        let lane = match (record.node, &record.what) {
+            (Some(node), _) => self.lane(node),
+            // These follow the crash or the boot of their node.
+            (None, Event::FileStruck(_) | Event::FileInstalled { .. }) => self.open.lane,
+            (None, _) => -1,
+        };
+        self.open.lane = lane;
+        let row = if self.keeps(record) {
+            self.end_cut();
+            self.add_row(record, lane, is_unusual)
+        } else {
+            self.open.names.follow(record);
+            let last = (record.event, record.time);
+            let cut = self.open.cut.get_or_insert(Cut { events: 0, from: record.time, last });
+            (cut.events, cut.last) = (cut.events + u64::from(record.causes.is_some()), last);
+            // The row of the cut.
+            self.rows.len()
+        };
+        self.open.records += 1;
         self.follow(row, lane, record);
     }
 
@@ -193,29 +176,99 @@ impl Recording {
     pub(super) fn add_state(&mut self, state: &NodeState) {
         let (lane, text) = (self.lane(state.node), abridged_state(&state.text, self.open.state_width));
         if self.open.described.get(&lane) != Some(&text) {
-            self.change(self.rows.event.len().saturating_sub(1) as u32, lane, "status", &text);
+            self.change(self.rows.len().saturating_sub(1), lane, "status", &text);
             self.open.described.insert(lane, text);
         }
     }
 
     /// Ends the recording. Some messages are still in flight, and some operations have no reply.
     pub(crate) fn finish(mut self) -> Recording {
-        self.labels = self.open.lanes.iter().map(|node| self.open.hosts.label(*node)).collect();
+        self.end_cut();
         let messages = mem::take(&mut self.open.messages).into_values();
         self.arrows.extend(messages.filter(|arrow| arrow.1.is_none()));
         for span in mem::take(&mut self.open.spans).into_values() {
             self.add_span(span, None);
         }
+        // A node tells its name only after its first rows.
+        let wording = self.wording();
+        self.lanes = self.open.lanes.iter().map(|node| wording.node(*node)).collect();
+        if wording.hosts().next().is_some() {
+            let printed = BTreeSet::from_iter(self.printed.iter().map(|row| self.rows.text[*row as usize]));
+            let own = (0..).zip(&mut self.texts).filter(|(number, _)| !printed.contains(number));
+            own.for_each(|(_, text)| *text = wording.explanation(text));
+        }
         self
     }
 
     /// Returns the row of a record, by its position in the run.
-    pub(super) fn row_of(&self, record: u64) -> Option<u64> {
-        record.checked_sub(self.skipped)
+    pub(super) fn row_of(&self, record: u64) -> Option<usize> {
+        self.rows.record.binary_search(&record).ok()
     }
 
+    fn keeps(&self, record: &Record) -> bool {
+        let (Open { story, end, kept, .. }, event) = (&self.open, record.event);
+        let is_near = || story.range(event.saturating_sub(NEAR_EVENTS)..=event + NEAR_EVENTS).next().is_some();
+        event >= *end || event == *kept || matches!(kind(record), Kind::Fault | Kind::Process) || is_near()
+    }
+
+    fn add_row(&mut self, record: &Record, lane: i32, is_unusual: impl Fn(&str) -> bool) -> u32 {
+        let text = self.describe(record);
+        let causes = record.causes.map_or([0, 0], |it| [it.scheduled, it.previous.unwrap_or(0)]);
+        let (text, moment) = (self.text(&text), (record.event, record.time));
+        let row = self.rows.push(self.open.records, moment, lane, kind(record), text, causes);
+        self.open.kept = record.event;
+        if let Some(line) = record.log_line() {
+            self.printed.push(row);
+            self.unusual.extend(is_unusual(&line).then_some(row));
+        }
+        row
+    }
+
+    /// Adds the row that stands for the records since the last one, with all that they have changed.
+    fn end_cut(&mut self) {
+        let Some(Cut { events, from, last }) = self.open.cut.take() else { return };
+        self.left_out += events;
+        let text = self.text(&format!("this page leaves out {} from {from} to {}", counted(events, "event"), last.1));
+        let row = self.rows.push(self.open.records - 1, last, -1, Kind::Cut, text, [0, 0]);
+        for ((lane, name), value) in mem::take(&mut self.open.state) {
+            self.change(row, lane, &name, &value);
+        }
+    }
+
+    /// Returns the text of a record. Where a report has other words than a trace, it takes those.
+    fn describe(&mut self, record: &Record) -> String {
+        let traced = self.open.names.event(record);
+        match &record.what {
+            Event::Deadline => "timer fires".to_owned(),
+            Event::Invoked { .. } | Event::Responded { .. } => self.operation(record),
+            Event::Plan(PlanEvent::ItemDue { item } | PlanEvent::Struck { item, .. }) => {
+                traced.replace(&item.to_string(), &self.wording().item(item))
+            }
+            Event::Plan(PlanEvent::Healed { core }) => {
+                format!("heal: the faults end for [{}]; other nodes stay as they are", self.wording().nodes(core, ", "))
+            }
+            _ => traced,
+        }
+    }
+
+    /// A response repeats its operation, so that a search for a value finds both.
+    fn operation(&self, record: &Record) -> String {
+        match &record.what {
+            Event::Invoked { id, operation } => format!("invokes #{} {operation}", id.ordinal),
+            Event::Responded { id, reply } if let Some(span) = self.open.spans.get(&SpanKey::Operation(*id)) => {
+                format!("#{} {} is answered {reply}", id.ordinal, span.text)
+            }
+            other => other.to_string(),
+        }
+    }
+
+    fn wording(&self) -> Wording {
+        wording(&self.open.hosts, self.open.origin)
+    }
+
+    /// Whether the last record has a row of its own.
     fn is_recording(&self) -> bool {
-        !self.rows.event.is_empty()
+        self.open.cut.is_none()
     }
 
     fn lane(&self, node: NodeId) -> i32 {
@@ -240,11 +293,11 @@ impl Recording {
             Event::Invoked { id, operation } => {
                 let span = OpenSpan { lane, from: row, kind: "operation", text: operation.clone() };
                 self.begin(SpanKey::Operation(*id), span);
-                self.change(row, lane, "operation", &record.what.to_string());
+                self.change(row, lane, "operation", &self.operation(record));
             }
             Event::Responded { id, .. } => {
+                self.change(row, lane, "operation", &self.operation(record));
                 self.end(SpanKey::Operation(*id), row);
-                self.change(row, lane, "operation", &record.what.to_string());
             }
             Event::Status(Status { epoch, .. }) => {
                 self.change(row, lane, "status", &record.what.to_string());
@@ -288,7 +341,7 @@ impl Recording {
 
     fn end(&mut self, key: SpanKey, row: u32) {
         if let Some(span) = self.open.spans.remove(&key)
-            && self.is_recording()
+            && (self.is_recording() || span.from < row)
         {
             self.add_span(span, Some(row));
         }
@@ -304,10 +357,7 @@ impl Recording {
         let Some(arrow) = to.and_then(|to| self.open.messages.get_mut(&(from, to, tag, occurrence))) else { return };
         let fate = if arrow.1.is_none() { arrow.2 } else { Fate::Copy };
         arrow.1 = Some(row);
-        let arrived = Arrow(arrow.0, Some(row), fate, arrow.3);
-        if self.is_recording() {
-            self.arrows.push(arrived);
-        }
+        self.arrows.push(Arrow(arrow.0, Some(row), fate, arrow.3));
     }
 
     fn live(&mut self, row: u32, lane: i32, event: &ProcessEvent) {
@@ -366,43 +416,10 @@ impl Recording {
                 }
             }
             PlanEvent::ItemEnded { id } => {
-                (0..self.lanes.len() as i32).for_each(|lane| self.end(SpanKey::Item(*id, lane), row));
+                (0..self.open.lanes.len() as i32).for_each(|lane| self.end(SpanKey::Item(*id, lane), row));
             }
             _ => {}
         }
-    }
-}
-
-impl Rows {
-    fn push(&mut self, record: &Record, lane: i32, text: u32) -> u32 {
-        let row = self.event.len() as u32;
-        let now = (record.event, record.time.as_nanos());
-        self.event.push(now.0 - self.last.0);
-        self.time_ns.push(now.1 - self.last.1);
-        self.last = now;
-        self.lane.push(lane);
-        self.kind.push(kind(record));
-        self.text.push(text);
-        self.scheduled.push(record.causes.map_or(0, |causes| causes.scheduled));
-        self.previous.push(record.causes.and_then(|causes| causes.previous).unwrap_or(0));
-        row
-    }
-}
-
-fn kind(record: &Record) -> Kind {
-    match record.what {
-        Event::Fact(_) | Event::Reached { .. } | Event::Signal(_) | Event::Version { .. } | Event::WarmedUp => {
-            Kind::Fact
-        }
-        Event::Invoked { .. } | Event::Responded { .. } => Kind::Operation,
-        Event::Status(_) => Kind::Status,
-        Event::Sent { .. } | Event::Arrived { .. } => Kind::Message,
-        Event::Took(_) | Event::Deadline => Kind::Input,
-        Event::Process(_) | Event::Session(_) => Kind::Process,
-        Event::Disk(_) | Event::FileStruck(_) | Event::FileInstalled { .. } => Kind::Disk,
-        Event::Clock(_) => Kind::Clock,
-        Event::Plan(_) => Kind::Fault,
-        _ => Kind::Note,
     }
 }
 

@@ -56,7 +56,7 @@ fn each_mistake_is_one_failure_with_a_case_and_a_cell() {
         assert_eq!(Vec::from_iter(cell.unwrap()["findings"].as_object().unwrap().keys()), [kind]);
     }
     folder.run("cat r.md").shows(0, "| service | route | ledger |").shows(0, "| the same request again:");
-    folder.run("cat pages/s.html").shows(0, "<td>api</td><td>POST /half</td><td>");
+    folder.run("cat pages/s.html").shows(0, r#"<tr class="bad"><td>api</td><td>POST /half</td><td><span class="bad">"#);
 }
 
 #[test]

@@ -75,7 +75,7 @@ fn log_files_and_the_page_have_whole_lines() {
     log.shows(0, "0.000000000s  sim: boots\n").shows(0, "s  sim: crashes").shows(0, &format!("s  {long}\n"));
     assert_eq!(log.text.matches("s  started at").count(), 2);
     let page = folder.run(&format!("squall view s.toml --seed 1 {CRASH} --no-open --out page.html; cat page.html"));
-    page.shows(0, &long).shows(0, r#""labels":["n1 db1","#);
+    page.shows(0, &long).shows(0, r#""lanes":["db1","#);
     assert!(!page.text.contains(r#""unusual":[]"#));
 }
 

@@ -104,21 +104,21 @@ impl<M: Recorded> Object<M> {
         let Refutation { place, last, others, reason } = refutation;
         let (hidden, named) = others.split_at(others.len().saturating_sub(NAMED_MAX));
         let hidden = (!hidden.is_empty()).then(|| format!("{} earlier responses, and", hidden.len()));
-        let mut explanation: Vec<String> =
-            hidden.into_iter().chain(named.iter().map(|call| self.sentence(*call, counts))).collect();
-        explanation.dedup();
+        let named = named.iter().map(|call| (Some(*call), self.sentence(*call, counts)));
+        let mut lines = Vec::from_iter(hidden.map(|line| (None, line)).into_iter().chain(named));
+        lines.dedup_by(|(_, line), (_, earlier)| line == earlier);
         let reason =
             reason.map_or("no order of operations explains this response".to_owned(), |reason| plain::<M>(reason));
-        explanation.push(format!("{}, but {reason}", self.sentence(last, counts)));
+        lines.push((Some(last), format!("{}, but {reason}", self.sentence(last, counts))));
         let html = view.then(|| {
             let mut roles = vec![Role::Plain; self.calls.partition_point(|call| call.invoked < place)];
             others.iter().for_each(|call| roles[*call] = Role::Evidence);
             roles[last] = Role::Breaks;
             let bars: Vec<Bar> =
                 roles.into_iter().enumerate().map(|(call, role)| self.bar(call, role, place, counts)).collect();
-            page::timeline(&explanation, &bars, self.order(place))
+            page::timeline(&lines, &bars, self.order(place))
         });
-        Conclusion::Violated { explanation, html }
+        Conclusion::Violated { explanation: lines.into_iter().map(|(_, line)| line).collect(), html }
     }
 
     /// For example `lines 12 to 15: client 3 got 4 for read`.

@@ -20,6 +20,7 @@ pub(crate) fn whole(heading: &str, body: &str) -> String {
     format!(
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
+         <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
          <title>{heading}</title>\n<style>\n{style}</style>\n<h1>{heading}</h1>\n{body}\n</html>\n"
     )
 }

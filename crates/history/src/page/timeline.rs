@@ -1,6 +1,7 @@
 //! A bar for each operation, the longest order that works, and the answer that breaks it.
 //!
-//! Time runs to the right, in the order of events and not to scale: each bar is as wide as its label needs.
+//! Time runs to the right, in the order of events and not to scale: each bar is as wide as its label needs. That picture can be far
+//! wider than a window, so the explanation has a small one of its own, with only the operations that it names.
 
 use std::collections::BTreeMap;
 
@@ -60,23 +61,22 @@ struct Shape {
     top: usize,
 }
 
-/// Returns the body of the page. `bars` are in the order of their beginnings. `order` explains all answers but the last one.
-pub(crate) fn timeline(explanation: &[String], bars: &[Bar], order: Option<Vec<usize>>) -> String {
+/// Returns the body of the page. `bars` are in the order of their beginnings, and each line of the explanation can be about one of them.
+/// `order` explains all answers but the last one.
+pub(crate) fn timeline(explanation: &[(Option<usize>, String)], bars: &[Bar], order: Option<Vec<usize>>) -> String {
     let (shapes, width) = layout(bars, order.as_deref().unwrap_or_default());
     let height = shapes.values().map(|shape| shape.top + ROW).max().unwrap_or_default();
     let mut effects: Vec<_> =
         shapes.iter().filter_map(|(at, shape)| Some((shape.effect?, shape.top + HEIGHT, *at))).collect();
     effects.sort_unstable();
 
-    let line = |(at, line): (usize, &String)| {
-        format!("<li class=\"{}\">{}\n", if at + 1 == explanation.len() { "alarm" } else { "" }, Text(line))
-    };
-    let lines: String = explanation.iter().enumerate().map(line).collect();
-    let drawn: String = shapes.iter().map(|(at, shape)| bar(&bars[*at], *shape, width)).collect();
+    let lines = explained(explanation, bars);
+    let drawn: String = shapes.iter().map(|(at, shape)| bar(*at, &bars[*at], *shape, width)).collect();
     let path: String = effects.iter().map(|((_, x), y, _)| format!("{x},{y} ")).collect();
     let points: String = effects.iter().map(|((place, x), y, _)| point(*place, *x, *y)).collect();
-    let listed =
-        |((place, _), _, at): &(_, _, usize)| format!("<li value=\"{}\">{}\n", place + 1, Text(&bars[*at].sentence));
+    let listed = |((place, _), _, at): &(_, _, usize)| {
+        format!("<li value=\"{}\"><a href=\"#op{at}\">{}</a>\n", place + 1, Text(&bars[*at].sentence))
+    };
     let listed = match order {
         Some(_) => format!("<ol class=\"order\">\n{}</ol>", effects.iter().map(listed).collect::<String>()),
         None => "<p>The search for it is too long.</p>".to_owned(),
@@ -86,14 +86,37 @@ pub(crate) fn timeline(explanation: &[String], bars: &[Bar], order: Option<Vec<u
         hidden => format!(" The picture leaves out {hidden} earlier operations."),
     };
     format!(
-        "<ul class=\"explanation\">\n{lines}</ul>\n\
+        "<ul class=\"explanation\">\n<li class=\"soft\"><span>the operations that contradict each other</span><span>their order in time →</span>\n{lines}</ul>\n<h2>All operations</h2>\n\
          <p class=\"soft\">Time runs to the right. The numbered points are the longest order that works: this order explains all responses before the \
          <span class=\"alarm\">red one</span>. <mark>Marked</mark> operations contradict that response. Dashed ones have no response, and \
          may take effect at any later time. Crossed-out ones failed.{hidden}</p>\n\
-         <div class=\"scroller\"><svg width=\"{width}\" height=\"{height}\" role=\"img\" aria-label=\"the operations over time\">\n\
-         {drawn}<polyline points=\"{path}\"/>\n{points}</svg></div>\n\
+         <div class=\"scroller\" tabindex=\"0\" role=\"group\" aria-label=\"the operations over time\"><div class=\"bars\">\n{drawn}\
+         <svg width=\"{width}\" height=\"{height}\" aria-hidden=\"true\"><polyline points=\"{path}\"/>\n{points}</svg></div></div>\n\
          <details><summary>The longest order that works</summary>\n{listed}</details>\n"
     )
+}
+
+/// Returns the lines of the explanation. Each leads to its operation, and shows when that ran among the others.
+fn explained(explanation: &[(Option<usize>, String)], bars: &[Bar]) -> String {
+    let named = explanation.iter().filter_map(|(at, _)| at.map(|at| &bars[at]));
+    // The initial value begins and ends with one event, and still needs a bar.
+    let mut moments = Vec::from_iter(named.flat_map(|bar| [(bar.began, false), (bar.ended.unwrap_or(u32::MAX), true)]));
+    moments.sort_unstable();
+    moments.dedup();
+    let percent =
+        |moment| 100 * moments.partition_point(|other| *other < moment) / moments.len().saturating_sub(1).max(1);
+    let line = |(at, line): &(Option<usize>, String)| {
+        let Some((at, bar)) = at.map(|at| (at, &bars[at])) else { return format!("<li>{}\n", Text(line)) };
+        let (left, right) = (percent((bar.began, false)), percent((bar.ended.unwrap_or(u32::MAX), true)));
+        let class = if bar.role == Role::Breaks { "alarm" } else { "" };
+        format!(
+            "<li><a class=\"{class}\" href=\"#op{at}\">{}</a><div class=\"track\"><div class=\"{}\" style=\"margin-left:{left}%;width:{}%\"></div></div>\n",
+            Text(line),
+            classes(bar),
+            right - left
+        )
+    };
+    explanation.iter().map(line).collect()
 }
 
 /// Returns the shapes of the bars on the page, and the width of all.
@@ -148,30 +171,39 @@ fn label(bar: &Bar) -> String {
     }
 }
 
+/// A letter of Chinese or Japanese is twice as wide.
 fn label_width(bar: &Bar) -> usize {
-    LETTER * label(bar).chars().count().max(bar.client.chars().count()) + GAP
+    let columns = |text: &str| text.chars().map(|letter| if letter < '\u{2e80}' { 1 } else { 2 }).sum::<usize>();
+    LETTER * columns(&label(bar)).max(columns(&bar.client)) + GAP
 }
 
-fn bar(bar: &Bar, Shape { left, right, effect, top }: Shape, width: usize) -> String {
-    let class = match (bar.role, &bar.answer) {
-        (Role::Breaks, _) => "breaks",
-        (Role::Evidence, _) => "evidence",
-        (_, Answer::Returned(_)) => "returned",
-        (_, Answer::Rejected) => "rejected",
-        (_, Answer::Unknown) => "unknown",
+fn classes(bar: &Bar) -> String {
+    let role = match bar.role {
+        Role::Breaks => " breaks",
+        Role::Evidence => " evidence",
+        Role::Plain => "",
     };
-    let (right, bottom, text) = (right.unwrap_or(width), top + HEIGHT, left + GAP / 2);
-    let late = effect.filter(|(_, x)| *x > right).map(|(_, x)| format!("<path d=\"M{right} {bottom}H{x}\"/>"));
+    let answer = match bar.answer {
+        Answer::Returned(_) => "returned",
+        Answer::Rejected => "rejected",
+        Answer::Unknown => "unknown",
+    };
+    format!("{answer}{role}")
+}
+
+/// The label stays in view while any part of its bar is.
+fn bar(at: usize, bar: &Bar, Shape { left, right, effect, top }: Shape, width: usize) -> String {
+    let right = right.unwrap_or(width);
+    let late = effect.filter(|(_, x)| *x > right).map(|(_, x)| format!("<hr style=\"width:{}px\">", x - right));
     format!(
-        "<g class=\"{class}\"><title>{}</title><rect x=\"{left}\" y=\"{top}\" width=\"{}\" height=\"{HEIGHT}\" rx=\"4\"/>{}\
-         <text class=\"client\" x=\"{text}\" y=\"{}\">{}</text><text x=\"{text}\" y=\"{}\">{}</text></g>\n",
-        Text(&bar.sentence),
+        "<div id=\"op{at}\" class=\"{}\" style=\"left:{left}px;top:{top}px;width:{}px;height:{HEIGHT}px\" title=\"{}\">\
+         <p><small>{}</small>{}</p>{}</div>\n",
+        classes(bar),
         right - left,
-        late.unwrap_or_default(),
-        top + 11,
+        Text(&bar.sentence),
         Text(&bar.client),
-        top + 23,
         Text(&label(bar)),
+        late.unwrap_or_default(),
     )
 }
 

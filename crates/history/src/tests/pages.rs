@@ -5,6 +5,8 @@ use super::{in_turns, judged};
 use crate::page;
 use crate::report::Conclusion;
 
+const BAR: &str = "<div id=\"op";
+
 fn body(text: &str, options: &str) -> String {
     match judged(text, &format!("{options} --view")).map(|(_, report)| report.conclusion) {
         Ok(Conclusion::Violated { html: Some(html), .. }) => html,
@@ -12,10 +14,10 @@ fn body(text: &str, options: &str) -> String {
     }
 }
 
-/// Returns the numbers in an attribute of all elements of one kind.
-fn numbers(html: &str, element: &str, attribute: &str) -> Vec<usize> {
-    let value = |tag: &str| tag.split(&format!(" {attribute}=\"")).nth(1)?.split('"').next()?.parse().ok();
-    html.split(&format!("<{element}")).skip(1).filter_map(value).collect()
+/// Returns the number behind `before` in each element that begins with `start`.
+fn numbers(html: &str, start: &str, before: &str) -> Vec<usize> {
+    let value = |tag: &str| tag.split(before).nth(1)?.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok();
+    html.split(start).skip(1).filter_map(value).collect()
 }
 
 #[test]
@@ -30,11 +32,12 @@ fn each_operation_has_a_bar_and_takes_effect_within_it() {
     let history = "1 :invoke :write 1\n2 :invoke :write 2\n3 :invoke :write 3\n1 :ok :write 1\n2 :ok :write 2\n3 :fail :write 3\n\
                    1 :invoke :read nil\n1 :ok :read 1\n2 :invoke :read nil\n2 :ok :read 2";
     let html = body(history, "");
-    let classes: Vec<&str> = html.split("<g class=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
-    assert_eq!(classes, ["returned", "returned", "evidence", "rejected", "evidence", "breaks"]);
-    let (lefts, widths) = (numbers(&html, "rect", "x"), numbers(&html, "rect", "width"));
+    let classes = Vec::from_iter(html.split(BAR).skip(1).filter_map(|rest| rest.split('"').nth(2)));
+    let (plain, evidence) = ("returned", "returned evidence");
+    assert_eq!(classes, [plain, plain, evidence, "rejected", evidence, "returned breaks"]);
+    let (lefts, widths) = (numbers(&html, BAR, "left:"), numbers(&html, BAR, "width:"));
     // The read shows that the write of 2 came first.
-    let points = numbers(&html, "circle", "cx");
+    let points = numbers(&html, "<circle", "cx=\"");
     assert_eq!(points.len(), 4);
     for (point, bar) in points.into_iter().zip([0, 2, 1, 4]) {
         assert!((lefts[bar]..lefts[bar] + widths[bar]).contains(&point), "{html}");
@@ -44,7 +47,7 @@ fn each_operation_has_a_bar_and_takes_effect_within_it() {
 #[test]
 fn a_long_history_shows_its_end() {
     let html = body(&(in_turns(&["write 1"]).repeat(1_500) + &in_turns(&["read nil -> 2"])), "");
-    assert!(numbers(&html, "rect", "x").len() == 1_000 && html.contains("leaves out 502 earlier operations"));
+    assert!(html.matches(BAR).count() == 1_000 && html.contains("leaves out 502 earlier operations"));
 }
 
 #[test]

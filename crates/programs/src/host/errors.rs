@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use campaign::figure::Figures;
 use campaign::{ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
@@ -329,7 +330,7 @@ impl ErrorWatch {
             unexplained: None,
             exit_key: None,
             stands_for: None,
-            comparison: Vec::new(),
+            comparison: Figures::default(),
             differing: Vec::new(),
             aliases: Vec::new(),
         }
@@ -384,7 +385,7 @@ fn incident_without_error(
         unexplained: None,
         exit_key: None,
         stands_for: None,
-        comparison: Vec::new(),
+        comparison: Figures::default(),
         differing: Vec::new(),
         aliases: Vec::new(),
     }

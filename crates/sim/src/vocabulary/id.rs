@@ -153,7 +153,12 @@ impl Request {
 
     /// Whether an earlier request is durable once this sync has completed.
     pub fn settles(self, earlier: Request) -> bool {
-        earlier.file == self.file && earlier <= self
+        self.file().is_none_or(|file| file == earlier.file) && earlier <= self
+    }
+
+    /// Returns the number of its file. A sync of the whole disk has none.
+    pub fn file(self) -> Option<u16> {
+        (self.file != Request::DISK).then_some(self.file)
     }
 }
 

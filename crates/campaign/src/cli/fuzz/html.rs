@@ -16,8 +16,11 @@ use crate::cli::Error;
 use crate::environment::unless_interrupted;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
+use crate::pipeline::incidents::Incident;
 use crate::pipeline::{HandledFailure, ScenarioResult};
-use crate::run::errors::{PairReport, RouteCell};
+use crate::rows::{Row, Rows, Tone};
+use crate::run::StoredCase;
+use crate::run::errors::{Counts, Grade, RouteRow, RouteTable};
 use crate::scenario::Scenario;
 use crate::secrets::masked;
 use crate::view;
@@ -35,14 +38,19 @@ impl Fuzzed<'_> {
             let result = self.findings.scenarios.iter().find(|result| result.report.scenario == scenario.name());
             let failures = self.distinct_failures(scenario);
             let Some((summary, problems)) = results.summary_of(scenario.name()) else { continue };
-            let fixed = result.map_or(&[][..], |result| &result.fixed);
-            let problems = problems.iter().map(|problem| format!("<li>{}</li>\n", escaped(problem)));
-            let (groups, title) = (Group::entries(failures), format!("{}: {summary}", scenario.name()));
-            let items = groups.iter().map(|group| self.write_failure(directory, scenario, group));
-            let items = items.chain(problems.chain(fixed.iter().map(fixed_item)).map(Ok));
-            let items = items.collect::<Result<String, Error>>()?;
-            let content =
-                format!("<ul>\n{items}</ul>\n{}", result.map(|result| self.details(result)).unwrap_or_default());
+            let title = format!("{}: {summary}", scenario.name());
+            let mut content = verdict(&results.verdict_of(scenario.name()), &title);
+            for group in Group::entries(failures) {
+                content += &self.failure_card(directory, scenario, &group)?;
+            }
+            content.extend(problems.iter().map(|problem| card("doubt", &lines(problem))));
+            if let Some(result) = result {
+                for incident in &result.incidents.incidents {
+                    content += &self.incident_card(directory, scenario, incident)?;
+                }
+                content.extend(result.fixed.iter().map(fixed));
+                content += &(routes(result) + &self.details(result));
+            }
             write(&directory.join(file_name(scenario.name())), &page(&title, &content))?;
         }
         write_index(directory).map_err(|error| Error::io(directory, error))
@@ -57,58 +65,137 @@ impl Fuzzed<'_> {
         failures
     }
 
-    /// Writes the page of a failure, and returns an item with a link to it. A signal can leave no time for the page.
-    fn write_failure(&self, directory: &Path, scenario: &Scenario, group: &Group<'_>) -> Result<String, Error> {
-        let handled @ HandledFailure { failure, replay, .. } = group.first;
-        let name = view::file_name(&failure.stored.case);
-        let (mut signature, explanation) = (escaped(&failure.finding.signature), lines(&failure.finding.message()));
-        if let Some(page) =
-            unless_interrupted(|| view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None))
-        {
-            write(&directory.join(&name), &page?.0)?;
-            signature = format!("<a href=\"{}\">{signature}</a>", link(&name));
+    /// Writes the pages of a failure and of those like it, and returns their card.
+    fn failure_card(&self, directory: &Path, scenario: &Scenario, group: &Group<'_>) -> Result<String, Error> {
+        let link =
+            |it: &HandledFailure, text: &str| self.write_run(directory, scenario, &it.failure.stored, &it.replay, text);
+        let handled @ HandledFailure { failure, report, replay, .. } = group.first;
+        let cause = report.cause.steps().map(|(time, title, text)| {
+            let time = time.map(|time| format!("at {time}, ")).unwrap_or_default();
+            format!("<dt>{title}</dt><dd>{time}{}</dd>\n", escaped(&text))
+        });
+        let mut html = format!(
+            "<h2>{}</h2>\n{}<dl>\n{}</dl>\n<p class=\"soft\">{} · {}</p>\n{}",
+            link(handled, &report.broken_promise)?,
+            lines(&report.sentence()),
+            String::from_iter(cause),
+            escaped(&handled.state()),
+            escaped(&failure.finding.signature),
+            command(replay),
+        );
+        for (position, other) in group.members().enumerate().skip(1) {
+            let text = printable(&masked(&group.describe(position)), MESSAGE_MAX);
+            html += &format!("<p>also {}</p>\n{}", link(other, &text)?, command(&other.replay));
         }
-        let (state, replay) = (escaped(&handled.state()), escaped(replay));
-        let also = |(position, other): (usize, &HandledFailure)| {
-            format!("<li>also {}<pre>{}</pre></li>", lines(&group.describe(position)), escaped(&other.replay))
+        Ok(card(if handled.counts() { "bad" } else { "doubt" }, &html))
+    }
+
+    fn incident_card(&self, directory: &Path, scenario: &Scenario, incident: &Incident) -> Result<String, Error> {
+        let Incident { kind, seen, replay, .. } = incident;
+        let replay = replay.as_deref().unwrap_or_default();
+        let link = self.write_run(directory, scenario, &seen.case, replay, kind.broken_promise())?;
+        let note = "<p class=\"soft\">an incident, which does not fail the campaign</p>";
+        Ok(card("doubt", &format!("<h2>{link}</h2>\n{}{note}\n{}", lines(&incident.to_string()), command(replay))))
+    }
+
+    /// Writes the page of a case, and returns a link to it with this text. A signal can leave no time for the page.
+    fn write_run(
+        &self,
+        directory: &Path,
+        scenario: &Scenario,
+        stored: &StoredCase,
+        replay: &str,
+        text: &str,
+    ) -> Result<String, Error> {
+        let Some(page) = unless_interrupted(|| view::page(&self.pipeline.runs(scenario), stored, replay, None)) else {
+            return Ok(escaped(text));
         };
-        let others: String = group.members().enumerate().skip(1).map(also).collect();
-        let others = if others.is_empty() { others } else { format!("<ul>{others}</ul>") };
-        Ok(format!("<li>{signature} <b>{state}</b>{explanation}<pre>{replay}</pre>{others}</li>\n"))
+        let name = view::file_name(&stored.case);
+        write(&directory.join(&name), &page?.0)?;
+        Ok(format!("<a href=\"{}\">{}</a>", link(&name), escaped(text)))
     }
 
     fn details(&self, result: &ScenarioResult<'_>) -> String {
         let mut printed = Vec::new();
         table::print(&mut printed, self.pipeline.campaign.base, slice::from_ref(result)).expect("memory has no errors");
-        let again = self
-            .command()
-            .map(|command| format!("<p>One process runs the same seeds with</p>\n<pre>{}</pre>", escaped(&command)));
-        let incidents = &result.report.incidents;
-        let routes = routes(&incidents.routes.cells(), &Vec::from(incidents.pairs.clone()));
-        format!("{routes}<pre>{}</pre>\n{}", escaped(&String::from_utf8_lossy(&printed)), again.unwrap_or_default())
+        let tables = escaped(&String::from_utf8_lossy(&printed));
+        let again = self.command().map(|it| format!("<p>One process runs the same seeds with</p>\n{}", command(&it)));
+        let again = again.unwrap_or_default();
+        format!("<details><summary>Faults, properties and coverage</summary>\n<pre>{tables}</pre>\n{again}</details>\n")
     }
 }
 
-fn routes(cells: &[RouteCell], pairs: &[PairReport]) -> String {
-    if cells.is_empty() && pairs.is_empty() {
+/// Several headlines would only repeat the cards, so the summary in `title` then takes their place.
+fn verdict(rows: &Rows, title: &str) -> String {
+    let parts = rows.0.iter().map(Row::parts).filter_map(|(lead, rest)| Some((lead?, rest.trim())));
+    let (facts, headlines): (Vec<_>, Vec<_>) = parts.partition(|((tone, _), _)| *tone == Tone::Label);
+    let ((tone, word), first) = headlines[0];
+    let class = match tone {
+        Tone::Good => "good",
+        Tone::Bad => "bad",
+        _ => "doubt",
+    };
+    let headline = if headlines.len() == 1 { first.trim_start_matches(": ") } else { title };
+    let facts = facts.iter().map(|((_, label), text)| format!("<dt>{}</dt><dd>{}</dd>\n", label.trim(), escaped(text)));
+    format!(
+        "<h1><span class=\"{class}\">{word}</span> {}</h1>\n<dl>\n{}</dl>\n",
+        escaped(headline),
+        String::from_iter(facts)
+    )
+}
+
+/// The routes with a finding come first, and then those with something that was not judged.
+fn routes(result: &ScenarioResult<'_>) -> String {
+    let (routes, pairs) = (&result.report.incidents.routes, &result.report.incidents.pairs);
+    let mut table = RouteTable::new(&routes.cells(), &Vec::from(pairs.clone()));
+    if table.rows.is_empty() {
         return String::new();
     }
-    let row = |(position, cells): (usize, Vec<String>)| {
-        let tag = if position == 0 { "th" } else { "td" };
-        format!("<tr>{}</tr>\n", String::from_iter(cells.iter().map(|it| format!("<{tag}>{}</{tag}>", escaped(it)))))
+    table.rows.sort_by_key(RouteRow::grade);
+    let class = |grade| match grade {
+        Grade::Bad => "bad",
+        Grade::NotJudged => "doubt",
+        Grade::Good => "good",
     };
-    let rows: String = RouteCell::table(cells, pairs).into_iter().enumerate().map(row).collect();
-    format!("<h2>Routes under faults and overlaps</h2>\n<table>\n{rows}</table>\n")
+    let cell = |Counts(counts): &Counts| {
+        let counts =
+            counts.iter().map(|(grade, text)| format!("<span class=\"{}\">{}</span>", class(*grade), escaped(text)));
+        format!("<td>{}</td>", Vec::from_iter(counts).join(" "))
+    };
+    let row = |row: &RouteRow| {
+        let ([service, route], cells) = (row.names.each_ref().map(|it| escaped(it)), row.cells.iter().map(cell));
+        format!(
+            "<tr class=\"{}\"><td>{service}</td><td>{route}</td>{}</tr>\n",
+            class(row.grade()),
+            String::from_iter(cells)
+        )
+    };
+    let headings = String::from_iter(table.headings.iter().map(|it| format!("<th>{}</th>", escaped(it))));
+    let totals =
+        routes.line().into_iter().chain(pairs.line()).map(|it| format!("<p class=\"soft\">{}</p>\n", escaped(&it)));
+    format!(
+        "<h2>Routes under faults and overlaps</h2>\n<table>\n<tr>{headings}</tr>\n{}</table>\n{}",
+        String::from_iter(table.rows.iter().map(row)),
+        String::from_iter(totals)
+    )
 }
 
-fn fixed_item(Fixed { history, replay }: &Fixed) -> String {
-    let (signature, message, replay) = (escaped(history.key.signature()), lines(&history.message), escaped(replay));
-    format!("<li>{signature} <b>fixed</b>{message}<pre>{replay}</pre></li>\n")
+fn fixed(Fixed { history, replay }: &Fixed) -> String {
+    let signature = escaped(history.key.signature());
+    card("good", &format!("<h2>fixed: {signature}</h2>\n{}{}", lines(&history.message), command(replay)))
+}
+
+fn card(class: &str, content: &str) -> String {
+    format!("<section class=\"{class}\">\n{content}</section>\n")
+}
+
+fn command(line: &str) -> String {
+    format!("<p><code>{}</code></p>\n", escaped(line))
 }
 
 /// Returns a message with its line breaks.
 fn lines(message: &str) -> String {
-    format!("<pre style=\"white-space: pre-wrap\">{}</pre>", text::escaped(&printable(&masked(message), MESSAGE_MAX)))
+    format!("<p class=\"lines\">{}</p>\n", text::escaped(&printable(&masked(message), MESSAGE_MAX)))
 }
 
 fn escaped(text: &str) -> String {
@@ -131,19 +218,19 @@ fn write_index(directory: &Path) -> io::Result<()> {
     let mut links = String::new();
     for file in files.iter().filter(|file| !file.ends_with(INDEX)) {
         let text = fs::read_to_string(file).unwrap_or_default();
-        // Pages of failures have no list.
+        // The page of a run begins with another element.
         let title = text.split("<title>").nth(1).and_then(|rest| rest.split("</title>").next());
         if let (Some(title), Some(name), true) = (title, file.file_name(), text.contains("<body>\n<h1>")) {
             links += &format!("<li><a href=\"{}\">{title}</a></li>\n", link(&name.to_string_lossy()));
         }
     }
-    fs::write(directory.join(INDEX), page("Simulations", &format!("<ul>\n{links}</ul>")))
+    fs::write(directory.join(INDEX), page("Simulations", &format!("<h1>Simulations</h1>\n<ul>\n{links}</ul>")))
 }
 
 fn page(title: &str, content: &str) -> String {
     // The title and the content can contain the marks too.
     let (before, after) = PAGE.split_once("{{CONTENT}}").expect("the template has this mark");
-    before.replace("{{TITLE}}", &escaped(title)) + content + after
+    before.replace("{{COLOURS}}", view::COLOURS).replace("{{TITLE}}", &escaped(title)) + content + after
 }
 
 /// Returns the names of the index and of the reports in the folder.

@@ -298,8 +298,8 @@ struct IncidentDocument<'a> {
     /// The same in each campaign.
     key: String,
     message: String,
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    comparison: &'a [String],
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    comparison: Vec<String>,
     runs: u64,
     /// `new`, or `known` if the last campaign has listed it.
     state: &'static str,
@@ -459,7 +459,7 @@ impl Fuzzed<'_> {
         IncidentDocument {
             kind: *kind,
             message: incident.to_string(),
-            comparison: &seen.error.comparison,
+            comparison: seen.error.comparison.lines(),
             runs: seen.runs,
             state: if self.pipeline.previous.has_incident(scenario, &key) { "known" } else { "new" },
             key,

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::text::{LINE_MAX, line, printable};
 use super::{Problem, Results, Simulation};
-use crate::run::errors::RouteCell;
+use crate::run::errors::RouteTable;
 
 /// The limit for all but the last lines. GitHub drops a summary of more than 1 MiB, and a workflow may add to this one.
 const SIZE_MAX: usize = 1_000_000;
@@ -81,7 +81,7 @@ impl Results {
 }
 
 fn routes(simulation: &Simulation<'_>) -> Vec<String> {
-    let table = RouteCell::table(simulation.routes, simulation.overlaps);
+    let table = RouteTable::new(simulation.routes, simulation.overlaps).texts();
     let row = |cells: &Vec<String>| format!("| {} |\n", Vec::from_iter(cells.iter().map(|it| plain(it))).join(" | "));
     let (name, rule) = (code(simulation.name), "|---".repeat(table[0].len()));
     let heading = format!("\n**Routes under faults and overlaps** in {name}\n\n{}{rule}|\n", row(&table[0]));

@@ -69,6 +69,24 @@ impl Results {
         Rows(rows)
     }
 
+    /// Returns the verdict of one scenario, for its page.
+    pub(in crate::cli) fn verdict_of(&self, name: &str) -> Rows {
+        let simulations = self.simulations();
+        let Some(own) = simulations.iter().find(|it| it.name == name && simulations.len() > 1) else {
+            return self.verdict();
+        };
+        let extent = self.scenarios.iter().find(|it| it.name == name).map(Scenario::extent).unwrap_or_default();
+        let mut lines = own.reasons();
+        lines.sort_by_key(|(word, _)| *word);
+        lines.extend(lines.is_empty().then(|| match own.problems.iter().any(|it| it.counts()) {
+            true => (Word::Interrupted, "no run has failed so far".to_owned()),
+            false if own.failures.is_empty() && own.accepted == 0 => (Word::Pass, extent.held.clone()),
+            false => (Word::Pass, "there was no new failure".to_owned()),
+        }));
+        let headlines = lines.into_iter().map(|(word, rest)| word.before(&format!(" {name}: {rest}")));
+        Rows(headlines.chain([row("tested", extent.tested())]).collect())
+    }
+
     /// Returns the line of one scenario among several.
     pub(super) fn line_of(&self, scenario: &Scenario) -> Row {
         let (name, extent) = (&scenario.name, scenario.extent());

@@ -3,10 +3,14 @@
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
+#[cfg(feature = "cli")]
+mod counts;
 mod doubt;
 mod overlaps;
 mod rhythms;
 mod routes;
+#[cfg(feature = "cli")]
+mod table;
 mod tally;
 #[cfg(test)]
 mod tests;
@@ -20,6 +24,8 @@ use serde::{Deserialize, Serialize};
 use sim::{End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
+#[cfg(feature = "cli")]
+pub(crate) use self::counts::{Counts, Grade};
 pub use self::doubt::Doubt;
 pub use self::overlaps::{HasHttpLoad, PairReport, PairResult, PairTally, PairToOverlap};
 pub use self::rhythms::{DependencyRequest, RequestTimings};
@@ -27,10 +33,13 @@ pub(crate) use self::routes::JudgedWrites;
 #[cfg(feature = "cli")]
 pub(crate) use self::routes::RouteCell;
 pub use self::routes::{OperationNews, Reaction, Route, RouteEntry, RouteTally};
+#[cfg(feature = "cli")]
+pub(crate) use self::table::{RouteRow, RouteTable};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub(super) use self::verdict::doubt_spin;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
+use crate::figure::Figures;
 use crate::run::flaky::TestNews;
 pub use crate::triage::INCIDENT_FAILURE;
 
@@ -107,9 +116,9 @@ pub struct ServerError {
     /// For an exit: the incident that it quotes, and replaces in reports.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stands_for: Option<Box<ServerError>>,
-    /// The lines that show an operation side by side: without the fault, and with it.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub comparison: Vec<String>,
+    /// Two runs of an operation, or two requests, side by side, and the rows that differ.
+    #[serde(default, skip_serializing_if = "Figures::is_empty")]
+    pub comparison: Figures,
     /// For each reference run, the tables and the prefixes of keys in which the data differ from it.
     #[serde(skip)]
     pub differing: Vec<Vec<String>>,

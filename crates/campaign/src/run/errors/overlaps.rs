@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use sim::{LoadRequest, NodeId};
 
 use super::Doubt;
+#[cfg(feature = "cli")]
+use super::counts::{Counts, Grade};
 use crate::quantity::{counted, in_words};
 
 /// The constant of a scenario whose load may send HTTP requests. Its sweep overlaps them, whichever faults it allows.
@@ -119,30 +121,32 @@ impl PairTally {
     pub(crate) fn line(&self) -> Option<String> {
         let skipped: u32 = self.0.values().map(|it| it.skipped).sum();
         let (pairs, moments) = (counted(self.0.len() as u64, "pair"), counted(self.moments(), "moment"));
-        let results = in_numbers(self.0.values());
+        let results = Counts::of_pairs(self.0.values());
         (!self.is_empty()).then(|| {
             format!("overlapping requests: {pairs}, held at {moments} ({skipped} more cannot differ): {results}")
         })
     }
 }
 
-/// For example `1 with a race, 2 serializable`.
 #[cfg(feature = "cli")]
-pub(super) fn in_numbers<'a>(pairs: impl Iterator<Item = &'a PairReport>) -> String {
-    let mut counts = BTreeMap::<PairResult, usize>::new();
-    pairs.for_each(|pair| *counts.entry(pair.result).or_default() += 1);
-    let words = |(result, count): (PairResult, usize)| match result {
-        PairResult::Race => format!("{count} with a race"),
-        PairResult::Hang => format!("{count} with a hang"),
-        PairResult::Incident => format!("{count} with an incident"),
-        PairResult::NotJudged(doubt) => format!("{count} not judged ({})", doubt.words()),
-        PairResult::Serial => format!("{count} serializable"),
-        PairResult::NotOverlapped => format!("{count} served one at a time"),
-        PairResult::NoMoment => format!("{count} with no moment to hold"),
-        PairResult::Unfit => format!("{count} never possible together"),
-        PairResult::Waiting => format!("{count} left for a longer campaign"),
-    };
-    Vec::from_iter(counts.into_iter().rev().map(words)).join(", ")
+impl Counts {
+    /// For example `1 with a race, 2 serializable`.
+    pub(super) fn of_pairs<'a>(pairs: impl Iterator<Item = &'a PairReport>) -> Counts {
+        let mut counts = BTreeMap::<PairResult, usize>::new();
+        pairs.for_each(|pair| *counts.entry(pair.result).or_default() += 1);
+        let words = |(result, count): (PairResult, usize)| match result {
+            PairResult::Race => (Grade::Bad, format!("{count} with a race")),
+            PairResult::Hang => (Grade::Bad, format!("{count} with a hang")),
+            PairResult::Incident => (Grade::Bad, format!("{count} with an incident")),
+            PairResult::NotJudged(doubt) => (Grade::NotJudged, format!("{count} not judged ({})", doubt.words())),
+            PairResult::Serial => (Grade::Good, format!("{count} serializable")),
+            PairResult::NotOverlapped => (Grade::NotJudged, format!("{count} served one at a time")),
+            PairResult::NoMoment => (Grade::Good, format!("{count} with no moment to hold")),
+            PairResult::Unfit => (Grade::NotJudged, format!("{count} never possible together")),
+            PairResult::Waiting => (Grade::NotJudged, format!("{count} left for a longer campaign")),
+        };
+        Counts(counts.into_iter().rev().map(words).collect())
+    }
 }
 
 impl From<Vec<PairReport>> for PairTally {

@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sim::Examination;
 
-#[cfg(feature = "cli")]
-use super::overlaps::{PairReport, in_numbers};
 use super::{Doubt, IncidentKind, PairTally, PairToOverlap};
 
 /// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
@@ -84,14 +82,14 @@ pub(crate) struct JudgedWrites {
 pub(crate) struct RouteCell {
     #[serde(flatten)]
     pub(crate) route: Route,
-    survived: u64,
-    failed_cleanly: u64,
-    not_judged: u64,
+    pub(super) survived: u64,
+    pub(super) failed_cleanly: u64,
+    pub(super) not_judged: u64,
     /// Those that are not judged, by their reason.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     reasons: BTreeMap<Doubt, u64>,
     /// By the kind of incident.
-    findings: BTreeMap<String, u64>,
+    pub(super) findings: BTreeMap<String, u64>,
 }
 
 impl RouteTally {
@@ -195,46 +193,6 @@ impl RouteTally {
     }
 }
 
-#[cfg(feature = "cli")]
-impl RouteCell {
-    /// For example `2 lost_write, 5 failed cleanly`.
-    fn text(&self) -> String {
-        let others =
-            [("survived", self.survived), ("failed cleanly", self.failed_cleanly), ("not judged", self.not_judged)];
-        let all = self.findings.iter().map(|(kind, count)| (kind.as_str(), *count)).chain(others);
-        Vec::from_iter(all.filter(|(_, count)| *count > 0).map(|(words, count)| format!("{count} {words}"))).join(", ")
-    }
-
-    /// Returns a row for each route after that of the headings. Each dependency has a column, and so have the overlaps.
-    pub(crate) fn table(cells: &[RouteCell], pairs: &[PairReport]) -> Vec<Vec<String>> {
-        use std::collections::BTreeSet;
-
-        let dependencies = BTreeSet::from_iter(cells.iter().map(|it| it.route.dependency.as_str()));
-        let mut routes = BTreeMap::<[&str; 2], (Vec<&RouteCell>, Vec<&PairReport>)>::new();
-        for cell in cells {
-            routes.entry([&cell.route.service, &cell.route.route]).or_default().0.push(cell);
-        }
-        for pair in pairs {
-            for route in BTreeSet::from_iter(pair.requests.iter().map(|it| it.route.as_str())) {
-                routes.entry([&pair.service, route]).or_default().1.push(pair);
-            }
-        }
-        let last = (!pairs.is_empty()).then_some("overlapped pairs");
-        let heading = ["service", "route"].into_iter().chain(dependencies.iter().copied()).chain(last);
-        let rows = routes.into_iter().map(|(names, (cells, pairs))| {
-            let text = |name: &&str| cells.iter().find(|it| it.route.dependency == *name).map(|it| it.text());
-            let faults = dependencies.iter().map(|it| text(it).unwrap_or_default());
-            names
-                .map(str::to_owned)
-                .into_iter()
-                .chain(faults)
-                .chain(last.map(|_| in_numbers(pairs.into_iter())))
-                .collect()
-        });
-        [heading.map(str::to_owned).collect()].into_iter().chain(rows).collect()
-    }
-}
-
 impl From<Vec<((Route, RouteEntry), u64)>> for RouteTally {
     fn from(entries: Vec<((Route, RouteEntry), u64)>) -> RouteTally {
         RouteTally(BTreeMap::from_iter(entries))
@@ -244,33 +202,5 @@ impl From<Vec<((Route, RouteEntry), u64)>> for RouteTally {
 impl From<RouteTally> for Vec<((Route, RouteEntry), u64)> {
     fn from(tally: RouteTally) -> Vec<((Route, RouteEntry), u64)> {
         tally.0.into_iter().collect()
-    }
-}
-
-#[cfg(all(test, feature = "cli"))]
-mod tests {
-    use super::super::PairResult;
-    use super::super::overlaps::tests::pair;
-    use super::*;
-
-    #[test]
-    fn suspects_get_the_result_of_their_key_also_from_another_shard() {
-        let route = |route: &str, to: &str| Route { service: "api".into(), route: route.into(), dependency: to.into() };
-        let (mut one, mut other) = (RouteTally::default(), RouteTally::default());
-        for entry in [1, 1, 2].map(RouteEntry::Suspected) {
-            one.add(route("POST /a", "db"), entry);
-        }
-        other.add(route("POST /a", "db"), RouteEntry::Examined(1, Reaction::Finding(IncidentKind::LostWrite)));
-        other.add(route("GET /b", "cache"), RouteEntry::Seen(Reaction::Survived));
-        one.merge(serde_json::from_str(&serde_json::to_string(&other).unwrap()).unwrap());
-        assert_eq!(
-            RouteCell::table(&one.cells(), &[pair(["POST /a", "POST /c"], PairResult::Race, 1)]),
-            [
-                ["service", "route", "cache", "db", "overlapped pairs"],
-                ["api", "GET /b", "1 survived", "", ""],
-                ["api", "POST /a", "", "2 lost_write, 1 not judged", "1 with a race"],
-                ["api", "POST /c", "", "", "1 with a race"]
-            ]
-        );
     }
 }

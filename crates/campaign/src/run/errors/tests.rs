@@ -26,7 +26,7 @@ fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
         unexplained: None,
         exit_key: None,
         stands_for: None,
-        comparison: Vec::new(),
+        comparison: Figures::default(),
         differing: Vec::new(),
         aliases: Vec::new(),
     }

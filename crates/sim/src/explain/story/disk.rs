@@ -172,5 +172,5 @@ fn written(record: &Record) -> Option<Request> {
 
 /// Whether a sync makes a write durable.
 fn covers(sync: Request, write: Request) -> bool {
-    (write.file == sync.file || sync.file == Request::DISK) && write < sync
+    sync.settles(write) && write != sync
 }

@@ -5,6 +5,7 @@ mod remedy;
 
 use std::time::Duration;
 
+use campaign::figure::{Figure, Figures};
 use campaign::{IncidentKind, PairResult, ServerError};
 use programs::host::experiment::Hold;
 use programs::host::transcript::Call;
@@ -70,13 +71,13 @@ impl Reporter<'_> {
         let key = mark.key(content_hash(&(kind.name(), self.application.service_name(node), story.cause())));
         let copy = self.needs_copy.then(|| format!(", with a second copy of {}", self.application.service_name(node)));
         let mut comparison = story.columns(self.application);
-        comparison.extend(story.serial_result());
+        comparison.extend(story.serial_result().map(Figure::Text));
         let reference = if bug.kind == BugKind::Job { "of the usual order" } else { "of the closest serial order" };
-        comparison.extend(rows::lines(reference, story.differences()));
-        comparison.push(format!("the usual remedy: {}", story.remedy()));
+        comparison.extend(rows::figures(reference, story.differences()));
+        comparison.push(Figure::Text(format!("the usual remedy: {}", story.remedy())));
         let incident = ServerError {
             is_outage: result == PairResult::Incident,
-            comparison,
+            comparison: Figures(comparison),
             differing: bug.differences.iter().map(tables).collect(),
             ..self.application.incident(kind, key, node, story.end(), story.sentence() + &copy.unwrap_or_default())
         };
@@ -193,10 +194,7 @@ impl<'a> Story<'a> {
 
     fn serial_result(&self) -> Option<String> {
         let second = self.in_turn.as_ref().filter(|it| it.request.status() != self.request(self.late).status())?;
-        Some(format!(
-            "one after the other, the second request gets {}",
-            response(&second.request).trim_start_matches("-> ")
-        ))
+        Some(format!("one after the other, the second request gets {}", response(&second.request)))
     }
 }
 
