@@ -73,7 +73,7 @@ function searchAllEvents(isBackwards) {
 }
 
 /** Goes to the next match. If the filters hide all, it removes them. */
-function find(isBackwards) {
+function goToMatch(isBackwards) {
   const row = filters.search ? nextMatch(selected, isBackwards) : selected;
   if (row !== undefined) select(row, true);
   else if (!element("wider").hidden) searchAllEvents(isBackwards);
@@ -131,7 +131,7 @@ function onKey(press) {
   const isTyping = target.matches("[type=search], select") && key !== "Escape";
   // Elsewhere, these keys scroll the page, or change a control.
   const movesEvents = target === scroller || (!target.matches("input") && document.documentElement.scrollHeight <= innerHeight);
-  if (target === element("search") && key === "Enter") find(press.shiftKey);
+  if (target === element("search") && key === "Enter") goToMatch(press.shiftKey);
   else if (isTyping) return;
   else if (key === "/") element("search").select();
   else if (key in KEYS) (KEYS[key](), focusEvents());
