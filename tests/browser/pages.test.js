@@ -107,7 +107,7 @@ async function followLinks(page, hashes) {
       const view = await viewOf(page);
       await reload(page);
       assert.deepEqual(await viewOf(page), view, place);
-      assert.ok(await isInView(page, "#rows .selected"), place);
+      assert.ok(await isInView(page, "#rows .selected .time"), place);
       await go();
     }
   }
@@ -132,7 +132,7 @@ test("a match outside of the story survives a reload", async (context) => {
   assert.match(found, /\| .*\+switch-master/);
   await reload(page);
   assert.equal(await text(page, "#rows .selected"), found);
-  assert.ok(await isInView(page, "#rows .selected"));
+  assert.ok(await isInView(page, "#rows .selected .time"));
 });
 
 test("the browser's button leads back from a link", async (context) => {
@@ -167,7 +167,7 @@ test("a long run keeps its story, says what is cut, and zooms", async (context) 
   assert.match((await search(page, "leaves out", 1))[0], /this page leaves out [\d,.]+ (k )?events from [\d.]+s to [\d.]+s/);
   await page.keyboard.press("Escape");
   await page.keyboard.press("End");
-  assert.ok(await isInView(page, "#rows .selected"));
+  assert.ok(await isInView(page, "#rows .selected .time"));
   // The program has synced the folder of one file, and then the whole disk.
   assert.doesNotMatch(await text(page, "#state"), /unsynced/);
 
@@ -274,7 +274,7 @@ test("the address holds the whole view", async (context) => {
   // A colleague opens it, and so does somebody with a damaged one.
   assert.deepEqual(await viewOf(await open(context, "sentinel", { hash: new URL(page.url()).hash })), view);
   const damaged = await open(context, "sentinel", { hash: "#event=1e99&row=-4&scope=x&on=y&time=9_z&kind=%&log=" });
-  assert.ok(await isInView(damaged, "#rows .selected"));
+  assert.ok(await isInView(damaged, "#rows .selected .time"));
 });
 
 test("the keyboard is enough", async (context) => {
@@ -339,7 +339,7 @@ test("each text has enough contrast", async (context) => {
       const page = await open(context, name, { colorScheme, hash: "#scope=all&search=tcp" });
       if (name === "sentinel") {
         await page.evaluate("reveal(isCause.indexOf(0))");
-        assert.ok(await isInView(page, ".row.dimmed"));
+        assert.ok(await isInView(page, ".selected.dimmed .time"));
       }
       const lowest = await page.locator("body *").evaluateAll(lowestContrast);
       assert.ok(lowest >= 4.5, `${name} has ${lowest} in ${colorScheme}`);
@@ -356,7 +356,7 @@ test("an empty list says so, and offers a way out", async (context) => {
   await reload(page);
   assert.deepEqual((await viewOf(page)).controls, view.controls);
   await page.click("#reset");
-  assert.ok(await isInView(page, "#rows .selected"));
+  assert.ok(await isInView(page, "#rows .selected .time"));
 });
 
 test("the page has the words of the terminal", async (context) => {
