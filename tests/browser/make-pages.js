@@ -42,7 +42,7 @@ project("sentinel", {}, `
 
 project("campaign", filesOf("guides/servers/automatic-checks.md"), `
   squall fuzz api.toml --seeds 3 --base 1 --html html
-  cp "$(grep -l 'left half done","explanation' html/api-*.html)" ../half-done.html`);
+  cp "$(grep -l '"FAIL","a request was left half done' html/api-*.html)" ../half-done.html`);
 
 project("untested", { "idle.toml": "duration = '1s'\nnodes.db.command = ['sleep', '99']" }, `
   squall fuzz idle.toml --seeds 20 --base 1 --html html; test $? = 4`);

@@ -193,7 +193,7 @@ test("a campaign begins with its verdict and its findings", async (context) => {
   assert.match(await text(page, "td .doubt"), /not judged/);
   for (const finding of findings) {
     await page.getByRole("link", { name: finding }).click();
-    assert.equal(await text(page, "h1"), `FAIL api: ${finding}`);
+    assert.equal(await text(page, "h1"), `${finding === "a request hung" ? "INCIDENT" : "FAIL"} api: ${finding}`);
     await page.goBack();
   }
   assert.match(await text(await open(context, "untested/html/idle"), "h1"), /^UNTESTED idle: /);
@@ -250,6 +250,7 @@ test("a race has two lanes, and the rows side by side", async (context) => {
   assert.deepEqual(await texts(page, ".lanes tr:nth-child(3) td"), ["held here, as on a busy machine", "GET balance → nil"]);
   assert.match(await text(page, ".lanes .marked"), /^GET balance → nil stale/);
   assert.deepEqual(await texts(page, ".data :is(.good, .bad)"), ["20", "10"]);
+  assert.match(await text(page, "#rows .selected.evidence"), /a request is held/);
 });
 
 test("a flaky test opens at its delay", async (context) => {

@@ -8,8 +8,9 @@ const MARKS = {
 };
 
 function showHeading() {
-  const verdict = make("span", { className: failure ? "bad" : "good" }, failure ? "FAIL" : "PASS");
-  element("promise").append(verdict, ` ${view.scenario}: ${failure?.promise ?? "all properties hold"}`);
+  const [word, headline] = view.verdict;
+  const className = { FAIL: "bad", PASS: "good" }[word] ?? "doubt";
+  element("verdict").append(make("span", { className }, word), ` ${view.scenario}: ${headline}`);
   element("replay").textContent = view.replay;
   element("plan").hidden = view.plan.length === 0;
   element("plan").firstElementChild.textContent = `The plan: ${view.plan.length} ${view.plan.length === 1 ? "fault" : "faults"}`;

@@ -143,7 +143,7 @@ function onKey(press) {
 
 function start() {
   const longest = (names) => `${Math.max(1, ...names.map((name) => name.length))}ch`;
-  const sizes = { lane: `${LANE}px`, diagram: `${WIDTH}px`, name: longest(run.lanes), who: longest(failure?.story.map((line) => line.who) ?? []) };
+  const sizes = { lane: `${LANE}px`, diagram: `${WIDTH}px`, name: longest(run.lanes), who: longest([...story.values()].flat().map((line) => line.who)) };
   for (const [name, size] of Object.entries(sizes)) document.body.style.setProperty(`--${name}`, size);
   document.body.style.setProperty("--time", longest([seconds(WHOLE_RUN[1])]));
   showHeading();

@@ -81,10 +81,11 @@ const spans = run.spans.map(([lane, from, to, kind, text]) => {
 const arrowsAround = byRow(arrows, (arrow) => (arrow.fate === "lost" ? arrow.from : arrow.to));
 const spansAround = byRow(spans, (span) => span.to);
 
-/** The lines of the story, by row. */
-const story = grouped(failure?.story ?? [], (line) => line.row);
 const faults = rowsOfKind("fault");
 /** The moments at which a thread or a request was held. Only these faults are also lines of a log. */
 const delays = run.printed.filter((row) => rows.kind(row) === "fault");
+/** The lines of the story, by row. A story tells of faults of the plan, so the delays join it here. */
+const story = grouped(failure?.story ?? [], (line) => line.row);
+for (const row of story.size > 0 ? delays : []) story.set(row, [{ who: rows.name(row), what: rows.text(row).replace("| sim: ", "") }]);
 /** The rows on which the violation rests. */
 const evidence = new Set(failure ? [...failure.story.filter((line) => line.is_evidence).map((line) => line.row), ...delays] : []);

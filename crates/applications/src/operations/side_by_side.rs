@@ -9,9 +9,6 @@ use super::resource::Resource;
 
 const RESULT_MAX: usize = 18;
 
-/// A terminal shows only the beginning of a statement, and a page this much.
-const STATEMENT_MAX: usize = 1_000;
-
 /// An operation with more requests shows only its writes and the fault, and at most twice as many of these.
 const CALLS_MAX: usize = 8;
 
@@ -124,7 +121,7 @@ pub(super) fn result(call: &Call) -> String {
 }
 
 pub(super) fn statement(text: &str, result: String, mark: Option<&'static str>) -> Cell {
-    Cell::Call { text: clipped(&masked(text), STATEMENT_MAX), result, mark }
+    Cell::Call { text: masked(text), result, mark }
 }
 
 /// A secret that the printer masked would shift the columns, and one that is clipped first would show in part.

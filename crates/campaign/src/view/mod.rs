@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use serde::Serialize;
-use sim::{Finding, Outcome, Part, Record, RunOptions, Seed, StateLog, StoryLine, Time};
+use sim::{Case, End, Finding, Outcome, Part, Record, RunOptions, Seed, StateLog, StoryLine, Time};
 
 use self::recording::Recording;
 use crate::environment::outputs;
@@ -25,6 +25,7 @@ use crate::figure::Figure;
 use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs, StoredCase};
+use crate::scenario::Scenario;
 use crate::secrets::masked_json;
 use crate::story::{FailureReport, ReplayCommand};
 
@@ -58,6 +59,7 @@ pub(crate) fn page(
     let outcome = runs.run(&stored.case)?;
     let case = &stored.case.clone().with_learned(&outcome);
     let failure = Failure::of(runs.scenario, stored, &outcome);
+    let verdict = verdict(runs.scenario, case, &outcome.end, failure.as_ref());
     let report = failure.map(|it| FailureReport::of(runs, &it, None, &ReplayCommand::Other(replay.to_owned())));
     let cause = report.as_ref().and_then(|report| report.story.as_ref());
     let is_unusual = |line: &str| cause.is_some_and(|cause| cause.unusual.contains(line));
@@ -70,7 +72,7 @@ pub(crate) fn page(
         times.push(record.time);
     };
     runs.run_logging_states(case, RunOptions { trace: Some(&mut observe), ..RunOptions::default() }, &log)?;
-    let mut view = View::new(stored, replay, recording.finish());
+    let mut view = View::new(stored, verdict, replay, recording.finish());
     if let Some((violation, report)) = outcome.violation().zip(report.as_ref()) {
         view = view.with_failure(violation, report);
         if let Some(cause) = cause {
@@ -86,6 +88,21 @@ pub(crate) fn page(
     Ok((html, outcome))
 }
 
+/// Returns the first word of the page, and the rest of its heading.
+fn verdict(scenario: &Scenario, case: &Case, end: &End, failure: Option<&Failure>) -> (&'static str, String) {
+    match (failure, end) {
+        (Some(it), _) => (if it.is_incident() { "INCIDENT" } else { "FAIL" }, it.broken_promise(scenario.spec())),
+        (_, End::Undecided(reason)) => {
+            ("UNDECIDED", format!("{}; it is unknown whether progress was possible", plain(reason)))
+        }
+        (_, End::Unrecoverable(reason)) => ("UNRECOVERABLE", format!("{reason}, so no progress was possible")),
+        _ => match Vec::from_iter(scenario.ignored(case)).join(", ") {
+            ignored if ignored.is_empty() => ("PASS", "all properties hold".to_owned()),
+            ignored => ("PASS", format!("all properties hold; ignored: {ignored}")),
+        },
+    }
+}
+
 /// Writes a page, and creates its folder.
 pub(crate) fn write(path: &Path, page: &str) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
@@ -94,7 +111,7 @@ pub(crate) fn write(path: &Path, page: &str) -> io::Result<()> {
 
 /// Returns a name for the page of a case. Many findings share a seed, and even a run, so the name has a hash of the whole case.
 #[cfg(feature = "cli")]
-pub(crate) fn file_name(case: &sim::Case) -> String {
+pub(crate) fn file_name(case: &Case) -> String {
     use std::hash::Hasher;
     let mut hasher = sim::ContentHasher::default();
     hasher.write(
@@ -108,6 +125,7 @@ pub(crate) fn file_name(case: &sim::Case) -> String {
 struct View<'a> {
     scenario: &'a str,
     seed: Seed,
+    verdict: (&'static str, String),
     /// The command that replays the run.
     replay: &'a str,
     /// The faults that remain in the case.
@@ -128,9 +146,6 @@ struct Curve {
 
 #[derive(Serialize)]
 struct Broken<'a> {
-    signature: &'a str,
-    /// What its property has promised.
-    promise: &'a str,
     explanation: String,
     /// The meaning of a term of the explanation.
     heal: Option<&'static str>,
@@ -155,14 +170,14 @@ struct Line<'a> {
 }
 
 impl<'a> View<'a> {
-    fn new(stored: &'a StoredCase, replay: &'a str, run: Recording) -> View<'a> {
+    fn new(stored: &'a StoredCase, verdict: (&'static str, String), replay: &'a str, run: Recording) -> View<'a> {
         let case = &stored.case;
         let plan = case.plan.items.iter().map(ToString::to_string).collect();
-        View { scenario: &case.scenario, seed: case.seed, replay, plan, failure: None, likelihood: None, run }
+        View { scenario: &case.scenario, seed: case.seed, verdict, replay, plan, failure: None, likelihood: None, run }
     }
 
     /// Adds the violation that ended the run.
-    fn with_failure(mut self, violation: &'a Finding, report: &'a FailureReport) -> View<'a> {
+    fn with_failure(mut self, violation: &Finding, report: &'a FailureReport) -> View<'a> {
         let line = |StoryLine { record, part, text, .. }: &'a StoryLine| {
             let row = self.run.row_of(*record)?;
             // The operation of a built-in client can name a node by its id.
@@ -174,8 +189,6 @@ impl<'a> View<'a> {
             other => other.clone(),
         };
         self.failure = Some(Broken {
-            signature: &violation.signature,
-            promise: &report.broken_promise,
             explanation: plain(&report.sentence()),
             heal: report.heal(),
             cause: report.cause.steps().map(|(time, title, text)| (time.map(Time::as_nanos), title, text)).collect(),

@@ -5,6 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 use std::{fs, io, slice};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -33,13 +34,13 @@ const MESSAGE_MAX: usize = 16_000;
 impl Fuzzed<'_> {
     /// Writes the pages of all scenarios.
     pub(super) fn write_html(&self, directory: &Path, exit: Exit) -> Result<(), Error> {
-        let results = self.results(exit)?;
+        let (results, is_interrupted) = (self.results(exit)?, self.pipeline.stop.load(Ordering::Relaxed));
         for scenario in self.selected {
             let result = self.findings.scenarios.iter().find(|result| result.report.scenario == scenario.name());
             let failures = self.distinct_failures(scenario);
             let Some((summary, problems)) = results.summary_of(scenario.name()) else { continue };
             let title = format!("{}: {summary}", scenario.name());
-            let mut content = verdict(&results.verdict_of(scenario.name()), &title);
+            let mut content = verdict(&results.verdict_of(scenario.name(), is_interrupted), &title);
             for group in Group::entries(failures) {
                 content += &self.failure_card(directory, scenario, &group)?;
             }
@@ -47,6 +48,9 @@ impl Fuzzed<'_> {
             if let Some(result) = result {
                 for incident in &result.incidents.incidents {
                     content += &self.incident_card(directory, scenario, incident)?;
+                }
+                if let more @ 1.. = result.incidents.more {
+                    content += &card("doubt", &lines(&format!("{more} less serious incidents are not listed")));
                 }
                 content.extend(result.fixed.iter().map(fixed));
                 content += &(routes(result) + &self.details(result));
@@ -98,7 +102,7 @@ impl Fuzzed<'_> {
         Ok(card("doubt", &format!("<h2>{link}</h2>\n{}{note}\n{}", lines(&incident.to_string()), command(replay))))
     }
 
-    /// Writes the page of a case, and returns a link to it with this text. A signal can leave no time for the page.
+    /// Writes the page of a case, and returns a link to it with this text. A signal or a failed run leaves only the text.
     fn write_run(
         &self,
         directory: &Path,
@@ -107,11 +111,13 @@ impl Fuzzed<'_> {
         replay: &str,
         text: &str,
     ) -> Result<String, Error> {
-        let Some(page) = unless_interrupted(|| view::page(&self.pipeline.runs(scenario), stored, replay, None)) else {
+        let Some(Ok((page, _))) =
+            unless_interrupted(|| view::page(&self.pipeline.runs(scenario), stored, replay, None))
+        else {
             return Ok(escaped(text));
         };
         let name = view::file_name(&stored.case);
-        write(&directory.join(&name), &page?.0)?;
+        write(&directory.join(&name), &page)?;
         Ok(format!("<a href=\"{}\">{}</a>", link(&name), escaped(text)))
     }
 

@@ -324,10 +324,11 @@ impl Results {
         })
     }
 
-    /// Returns the result of a scenario in a few words, and the text of each of its problems.
+    /// Returns the result of a scenario in a few words, and the text of each of its problems and warnings.
     pub(super) fn summary_of(&self, scenario: &str) -> Option<(String, Vec<String>)> {
         let simulation = self.simulations().into_iter().find(|it| it.name == scenario)?;
-        Some((simulation.summary(), simulation.problems.iter().map(|it| it.text()).collect()))
+        let warnings = simulation.warnings.iter().map(|line| format!("warning: {line}"));
+        Some((simulation.summary(), simulation.problems.iter().map(|it| it.text()).chain(warnings).collect()))
     }
 }
 

@@ -37,6 +37,10 @@ impl Word {
 impl Results {
     /// Returns the last lines of the [summary](Self::summary).
     pub(in crate::cli) fn verdict(&self) -> Rows {
+        self.verdict_with(self.remarks())
+    }
+
+    fn verdict_with(&self, remarks: Option<String>) -> Rows {
         let extent = self.extent();
         let mut lines = if self.exit() == Exit::Clean { vec![self.pass(&extent)] } else { self.reasons() };
         lines[0].1 += &despite(extent.accepted, self.scenarios.iter().map(Scenario::incident_count).sum());
@@ -62,27 +66,28 @@ impl Results {
             rows.push(row("left", format_args!("{}: {remedy}", extent.left())));
         }
         rows.extend(extent.races_untested.iter().map(|text| row("note", text)));
-        rows.extend(self.remarks().map(|remarks| row("note", remarks)));
+        rows.extend(remarks.map(|remarks| row("note", remarks)));
         let accept = self.accept.iter().filter(|_| self.exit() != Exit::Clean);
         rows.extend(accept.map(|command| row("accept", format_args!("{command} --reason WHY"))));
         rows.extend(repeat.map(|command| row("repeat", command)));
         Rows(rows)
     }
 
-    /// Returns the verdict of one scenario, for its page.
-    pub(in crate::cli) fn verdict_of(&self, name: &str) -> Rows {
+    /// Returns the verdict of one scenario, for its page. The exit code does not tell of a signal if another scenario has failed.
+    pub(in crate::cli) fn verdict_of(&self, name: &str, is_interrupted: bool) -> Rows {
         let simulations = self.simulations();
         let Some(own) = simulations.iter().find(|it| it.name == name && simulations.len() > 1) else {
-            return self.verdict();
+            return self.verdict_with(None);
         };
-        let extent = self.scenarios.iter().find(|it| it.name == name).map(Scenario::extent).unwrap_or_default();
-        let mut lines = own.reasons();
+        let scenario = self.scenarios.iter().find(|it| it.name == name);
+        let (mut lines, extent) = (own.reasons(), scenario.map(Scenario::extent).unwrap_or_default());
         lines.sort_by_key(|(word, _)| *word);
-        lines.extend(lines.is_empty().then(|| match own.problems.iter().any(|it| it.counts()) {
-            true => (Word::Interrupted, "no run has failed so far".to_owned()),
-            false if own.failures.is_empty() && own.accepted == 0 => (Word::Pass, extent.held.clone()),
-            false => (Word::Pass, "there was no new failure".to_owned()),
+        lines.extend(lines.is_empty().then(|| match () {
+            () if is_interrupted => (Word::Interrupted, "no run has failed so far".to_owned()),
+            () if own.failures.is_empty() && own.accepted == 0 => (Word::Pass, extent.held.clone()),
+            () => (Word::Pass, "there was no new failure".to_owned()),
         }));
+        lines[0].1 += &despite(extent.accepted, scenario.map_or(0, Scenario::incident_count));
         let headlines = lines.into_iter().map(|(word, rest)| word.before(&format!(" {name}: {rest}")));
         Rows(headlines.chain([row("tested", extent.tested())]).collect())
     }
