@@ -102,6 +102,7 @@ impl Account {
     }
 
     /// Returns its lines for a file.
+    #[cfg(feature = "cli")]
     pub(crate) fn texts(&self) -> Vec<String> {
         let text = |line: &Line| format!("{:1$} {2}", format!("{}:", line.1), Account::TITLE_WIDTH, timed(line));
         self.lines.iter().map(text).chain(self.details.lines()).map(|text| plain(&text)).collect()
