@@ -1,6 +1,6 @@
 // The pages of `view`, `fuzz --html` and `history --view`, as a reader uses them.
 
-/* global document, getComputedStyle, innerHeight, innerWidth, pendingAddress */
+/* global document, getComputedStyle, innerHeight, innerWidth, pendingAddress, requestAnimationFrame */
 
 const assert = require("node:assert/strict");
 const fs = require("node:fs");
@@ -53,7 +53,9 @@ async function reload(page) {
 }
 
 /** Whether the middle of an element is in the window, and nothing covers or clips it there. */
-function isInView(page, selector) {
+async function isInView(page, selector) {
+  // The first frame of a page replaces its rows.
+  await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
   return page.locator(selector).first().evaluate((element) => {
     const { left, right, top, bottom } = element.getBoundingClientRect();
     const [x, y] = [Math.max(left, 0) + Math.min(right - Math.max(left, 0), 80) / 2, (top + bottom) / 2];

@@ -24,11 +24,11 @@ function startOverview() {
 }
 
 function riseSentence({ branches, points, rise }) {
-  const curve = "The red curve counts the runs that fail again if chance decides anew from a moment on. ";
-  if (!rise) return [curve, "No single moment decided about the failure."];
+  const curve = `Red curve: how many of ${branches} reruns fail, if they go on from that moment with new random decisions. `;
+  if (!rise) return [curve, "It rises at no single moment."];
   const [, count] = points.find(([time]) => time === rise[1]);
   const row = Math.min(lowerBound(rows.time, rise[1]), rows.count - 1);
-  return [curve, "After ", link(seconds(rise[1]), row), `, ${count} of ${branches} do. Before, few do.`];
+  return [curve, `It rises to ${count} at `, link(seconds(rise[1]), row), "."];
 }
 
 function drawOverview() {

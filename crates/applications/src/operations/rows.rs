@@ -66,7 +66,8 @@ fn sentence(difference: &Difference) -> String {
     };
     let values =
         [&difference.usual, &difference.found].map(|it| it.as_ref().map(|it| value(it, column)).unwrap_or_default());
-    let [usual, found] = from_difference(values, VALUE_MAX);
+    let visible = |text: String| if text.is_empty() || text.trim() != text { format!("\"{text}\"") } else { text };
+    let [usual, found] = from_difference(values, VALUE_MAX).map(visible);
     let identity = cells(row, identity(row, column));
     format!(
         "{table}: {} is {found}, not {usual}{}{identity}",
@@ -157,6 +158,12 @@ mod tests {
         let [usual, found] = ["recent: 2 1", "recent: 1"].map(|end| format!("{} {end}", "a long setting ".repeat(3)));
         let line = shown(&[&[("id", "1"), ("text", &usual)]], &[&[("id", "1"), ("text", &found)]]);
         assert_eq!(line, ["  t: text is ...recent: 1, not ...recent: 2 1, at id=1"]);
+    }
+
+    #[test]
+    fn empty_value_and_spaces_are_visible() {
+        let line = shown(&[&[("id", "1"), ("text", " a ")]], &[&[("id", "1"), ("text", "")]]);
+        assert_eq!(line, [r#"  t: text is "", not " a ", at id=1"#]);
     }
 
     #[test]

@@ -193,9 +193,9 @@ impl Recording {
         let wording = self.wording();
         self.lanes = self.open.lanes.iter().map(|node| wording.node(*node)).collect();
         if wording.hosts().next().is_some() {
-            let printed = BTreeSet::from_iter(self.printed.iter().map(|row| self.rows.text[*row as usize]));
-            let own = (0..).zip(&mut self.texts).filter(|(number, _)| !printed.contains(number));
-            own.for_each(|(_, text)| *text = wording.explanation(text));
+            // A trace puts `| ` before what a program prints.
+            let own = self.texts.iter_mut().filter(|text| !text.starts_with("| "));
+            own.for_each(|text| *text = wording.explanation(text));
         }
         self
     }
