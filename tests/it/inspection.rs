@@ -61,3 +61,17 @@ fn campaign_writes_a_page_for_each_failure() {
     let page = report.split("<a href=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("a link");
     assert!(desk.read(&format!("report/{page}")).contains("both lead term 2"), "{page}");
 }
+
+#[test]
+fn no_page_says_that_a_run_without_a_verdict_has_passed() {
+    let desk = Desk::new("inspection/verdicts");
+    for (scenario, word, headline) in
+        [("sound", "PASS", ">PASS</span>"), ("hopeless", "UNRECOVERABLE", ">UNTESTED</span>")]
+    {
+        desk.paste(&format!("shams view --scenario {scenario} --seed 1 --no-open --out run.html"));
+        assert!(desk.read("run.html").contains(&format!("\"verdict\":[\"{word}\",")), "{scenario}");
+        // Each page of one campaign has the verdict of its own scenario.
+        desk.paste("shams fuzz sound hopeless --base 1 --seeds 100 --html report");
+        assert!(desk.read(&format!("report/{scenario}.html")).contains(headline), "{scenario}");
+    }
+}
