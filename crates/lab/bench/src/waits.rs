@@ -151,6 +151,8 @@ impl<'a> Folder<'a> {
         let mut time = Command::new("time");
         time.args(["--quiet", "--format=%U %S %M", "--output"]).arg(&figures).args(["sh", "-ec", run]);
         time.current_dir(&self.path).env("ROOT", shell::root()).env("SIZE", self.size.to_string());
+        // `cargo run` sets it, and Squall would store its cases in this repository, where the next size finds them.
+        time.env_remove("CARGO_MANIFEST_DIR");
         time.envs(self.squall.map(|squall| ("SQUALL", squall)));
         let output = time.output().map_err(|error| format!("cannot run GNU time: {error}"))?;
         let printed = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
