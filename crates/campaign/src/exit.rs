@@ -21,7 +21,7 @@ pub enum Exit {
     Missed = 4,
     /// It is unknown whether progress was possible.
     Undecided = 5,
-    /// A stale or unreadable stored case.
+    /// A stored case cannot run: it is unreadable, or its scenario, test or program is gone.
     Corpus = 6,
     /// A part of the campaign did not run: a shard, a test, or all seeds.
     Incomplete = 7,

@@ -124,7 +124,7 @@ mod explain;
 mod judge;
 mod vocabulary;
 
-pub use case::fit::{CaseError, is_refused_for_a_knob};
+pub use case::fit::CaseError;
 pub use case::ids::FIRST_OF_BRANCH;
 pub use case::knobs::{
     CHOICE_PREFIX, CRASH_MODEL, GRACE_NS, HEAVY_INTERVAL_MS, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS,

@@ -111,9 +111,6 @@ impl<E: Error> From<E> for Red {
 impl From<&Problem> for Red {
     fn from(problem: &Problem) -> Red {
         let advice = match &problem.cause {
-            Cause::Stale { is_for_a_knob: true, .. } => {
-                "\n  if this test varies its scenario, as in `proptest!`, delete the case and call `try_check`".into()
-            }
             Cause::Untested { warning, .. } if let Some(check) = warning.check.allowed_by() => {
                 format!("\n  if this is intended, add `.allow(HealthCheck::{check:?})` to the scenario")
             }
@@ -230,10 +227,11 @@ impl Check<'_> {
     }
 
     fn run_case(&self, path: &Path) -> Result<String, Red> {
-        let stored = corpus::read(path).map_err(|unreadable| Red::of("SIM_CASE", unreadable))?;
+        let mut stored = corpus::read(path).map_err(|unreadable| Red::of("SIM_CASE", unreadable))?;
         if stored.case.scenario != self.scenario.name() {
             return Ok(format!("skipped, because SIM_CASE is a case of scenario `{}`", stored.case.scenario));
         }
+        self.pipeline.runs(self.scenario).adapt_knobs(&mut stored.case);
         if let Some(line) = self.inspect(&stored, &self.test.replay_case(path, &BTreeSet::new()))? {
             return Ok(line);
         }

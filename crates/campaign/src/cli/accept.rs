@@ -7,9 +7,11 @@ use sim::Wording;
 
 use super::args::Accept;
 use super::{CommandResult, Context, Error, Exit};
+use crate::corpus::search::{PassedCase, Verdict};
 use crate::corpus::store::unused;
 use crate::corpus::{self, CaseStatus};
 use crate::environment::file;
+use crate::environment::wall::Stopwatch;
 use crate::expected::Expected;
 use crate::logs::plain;
 use crate::report::Warning;
@@ -55,7 +57,7 @@ impl Context<'_> {
                         failing.push((path, *failure));
                         continue;
                     }
-                    CaseStatus::AsExpected { .. } => continue,
+                    CaseStatus::AsExpected { .. } | CaseStatus::NoLongerFails => continue,
                     CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) => reason,
                     CaseStatus::Error(error) => error.to_string(),
                 };
@@ -78,7 +80,9 @@ impl Context<'_> {
             let problem = match self.status(&path)? {
                 CaseStatus::Failed(failure) => return Ok((path, *failure)),
                 CaseStatus::AsExpected { known: true } => "it is known already".to_owned(),
-                CaseStatus::AsExpected { known: false } => "it fails no campaign".to_owned(),
+                CaseStatus::AsExpected { known: false } | CaseStatus::NoLongerFails => {
+                    "it fails no campaign".to_owned()
+                }
                 CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) => reason,
                 CaseStatus::Error(error) => error.to_string(),
             };
@@ -87,14 +91,24 @@ impl Context<'_> {
         cases.iter().filter(|case| !self.is_elsewhere(case)).map(failing).collect()
     }
 
+    /// A campaign also fails for a case whose bug has moved. The user then accepts the new case in its place.
     fn status(&self, path: &Path) -> Result<CaseStatus, Error> {
-        let stored = corpus::read(path)?;
+        let mut stored = corpus::read(path)?;
         let scenario = match self.scenario(&stored.case.scenario)?.for_command(stored.command.as_ref()) {
             Ok(scenario) => scenario,
             Err(error) => return Ok(CaseStatus::Stale(error.to_string())),
         };
         let _phase = self.watchdog.progress().main_phase(format!("running {}", self.place.shown(path).display()));
-        Ok(corpus::judge(&Runs { scenario, watchdog: &self.watchdog }, &stored).0)
+        let (runs, started) = (Runs { scenario, watchdog: &self.watchdog }, Stopwatch::start());
+        let outcome = match corpus::judge(&runs, &mut stored) {
+            (CaseStatus::NoLongerFails, Some(outcome)) if stored.expect == Expect::Pass => outcome,
+            (status, _) => return Ok(status),
+        };
+        let passed = PassedCase { runs, path: path.to_owned(), stored, outcome, took: started.elapsed() };
+        Ok(match self.search().finish(&passed, None) {
+            Some(Verdict::Found(again)) if !again.is_expected => CaseStatus::Failed(Box::new(again.failure)),
+            _ => CaseStatus::NoLongerFails,
+        })
     }
 
     /// Only a case in the corpus counts, so any other one gets a copy there.

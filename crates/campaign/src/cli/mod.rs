@@ -39,6 +39,7 @@ mod outputs;
 pub(crate) mod progress;
 mod replay;
 pub mod results;
+mod search;
 mod select;
 mod shrink;
 mod trace;

@@ -10,8 +10,10 @@ use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time, is_hosted};
 
 use super::args::{Replay, TraceForm, WhichCase};
 use super::{CommandResult, Context, Error, Exit, Program, color, trace};
+use crate::corpus::search::{PassedCase, Tried, Verdict, accepted_digest};
 use crate::corpus::status::{lost, status_of};
-use crate::corpus::{self, CaseStatus, command_of, variations};
+use crate::corpus::{self, CaseStatus, command_of};
+use crate::environment::wall::Stopwatch;
 use crate::environment::{date, shell_quoted};
 use crate::export::Export;
 use crate::logs::{LogFiles, plain};
@@ -76,7 +78,7 @@ impl Context<'_> {
             Some(event) => runs.run_to_break(case, event).map(|outcome| (outcome, RunErrors::default())),
             None => trace::run(&runs, case, arguments.trace, logs),
         };
-        let mut saved = stored.clone();
+        let (mut saved, started) = (stored.clone(), Stopwatch::start());
         let ran = if arguments.save.is_some() {
             let (ran, files) = runs.recording_files(|| run(case));
             saved.files = files;
@@ -92,13 +94,13 @@ impl Context<'_> {
                 return Ok(Exit::of_error(&error));
             }
         };
+        let took = started.elapsed();
         runs.warn_of_inputs(stored, &outcome);
         warn_of_idle_items(&runs, which, stored, &outcome);
         stored.case.learned.extend(&outcome.learned);
-        if let Some(path) = &arguments.save {
-            save(&self.program.path(path), scenario, &saved, &outcome)?;
-        }
         if let Some(failure) = Failure::of(scenario, stored, &outcome) {
+            let to_save = || Failure::of(scenario, &saved, &outcome).expect("the run has failed");
+            self.save(arguments, || corpus::with_origin(&to_save(), "replay"))?;
             if arguments.break_at.is_some() {
                 // A story needs more runs, and they would stop at the user's other breakpoints.
                 eprintln!("{}", plain(&failure.to_string()));
@@ -112,11 +114,35 @@ impl Context<'_> {
             return Ok(Exit::of_failure(&failure));
         }
         errors.operation.pairs.line().into_iter().for_each(|line| eprintln!("  {line}"));
-        // The saved case records this run, so it is no longer stale.
-        let recorded = arguments.save.as_ref().map(|_| with_results(scenario, stored, &outcome));
-        let exit = print_result(scenario, recorded.as_ref().unwrap_or(stored), &outcome, &name, arguments.trace);
+        let status = status_of(scenario, stored, &outcome);
+        let mut passed = with_results(scenario, &saved, &outcome);
+        // Further runs would stop at the user's breakpoints.
+        let tried = if status == CaseStatus::NoLongerFails && arguments.break_at.is_none() {
+            let (path, stored, outcome) = (name.clone().into(), stored.clone(), outcome.clone());
+            match self.search().run(&PassedCase { runs, path, stored, outcome, took }) {
+                Verdict::NotFound(tried) => Some(tried),
+                Verdict::Found(again) => {
+                    return self.save(arguments, || again.case()).map(|()| self.offer(&runs, &again));
+                }
+                Verdict::Undecided(reason) => {
+                    eprintln!("sim: UNDECIDED {name}: {reason}");
+                    return Ok(Exit::Undecided);
+                }
+            }
+        } else {
+            None
+        };
+        passed.accepted_digest = tried.as_ref().map(|_| accepted_digest(&outcome));
+        self.save(arguments, || passed)?;
+        let exit = print_result(scenario, stored, &outcome, status, tried, arguments);
         print_incidents(&runs, &stored.case, &outcome, &errors);
         Ok(exit)
+    }
+
+    /// Serves `--save`.
+    fn save(&self, arguments: &Replay, case: impl FnOnce() -> StoredCase) -> Result<(), Error> {
+        let Some(path) = arguments.save.as_ref().map(|path| self.program.path(path)) else { return Ok(()) };
+        corpus::write(&path, &case()).map_err(|error| Error::io(&path, error).of("--save"))
     }
 
     /// Judges a commit by a stored case. An older commit may lack the scenario or a knob, or fail in another way. If a recorded fault
@@ -201,26 +227,16 @@ pub(super) fn ignoring<'a>(properties: impl IntoIterator<Item = &'a String>) -> 
     properties.into_iter().map(|property| format!(" --ignore-property {}", shell_quoted(property.as_ref()))).collect()
 }
 
-fn save(path: &Path, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Result<(), Error> {
-    let stored = match Failure::of(scenario, stored, outcome) {
-        Some(failure) => corpus::with_origin(&failure, "replay"),
-        None => {
-            let mut passed = with_results(scenario, stored, outcome);
-            variations::accept(&mut passed, outcome);
-            passed
-        }
-    };
-    corpus::write(path, &stored).map_err(|error| Error::io(path, error).of("--save"))
-}
-
-/// Prints the result of a run without a violation.
+/// Prints the result of a run without a violation, and what a search for its failure has tried.
 fn print_result(
     scenario: &Scenario,
     stored: &StoredCase,
     outcome: &Outcome,
-    name: &str,
-    trace: Option<TraceForm>,
+    status: CaseStatus,
+    tried: Option<Tried>,
+    Replay { which, trace, .. }: &Replay,
 ) -> Exit {
+    let name = which.name();
     let print = |line: String| match trace {
         // The standard output has only JSON.
         Some(TraceForm::Jsonl) => eprintln!("{line}"),
@@ -232,7 +248,8 @@ fn print_result(
     if let Some(original) = original_run(stored, outcome) {
         print(format!("  found:  {original}"));
     }
-    match (status_of(scenario, stored, outcome), &outcome.end) {
+    tried.iter().for_each(|tried| print(format!("  search: {tried}")));
+    let exit = match (status, &outcome.end) {
         (CaseStatus::Stale(reason), _) => {
             eprintln!("sim: STALE {name}: {reason}");
             Exit::Corpus
@@ -249,12 +266,13 @@ fn print_result(
             let ignored: Vec<String> = scenario.ignored(&stored.case).into_iter().collect();
             let ignored = if ignored.is_empty() { String::new() } else { format!("; ignored: {}", ignored.join(", ")) };
             print(format!("  all properties hold{ignored}"));
-            if ignored.is_empty() && (stored.found.is_some() || stored.case.learned.incident.is_some()) {
-                print("  this case now passes".to_owned());
-            }
             Exit::Clean
         }
+    };
+    if tried.is_some() {
+        print("  this case now passes".to_owned());
     }
+    exit
 }
 
 /// Prints the most serious incidents of a run without a violation.

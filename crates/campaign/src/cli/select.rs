@@ -128,6 +128,7 @@ impl Context<'_> {
             _ => return Err(Error::expected(command, "a case, or --scenario and --seed")),
         };
         Runs { scenario, watchdog: &self.watchdog }.warn_of_versions(&stored);
+        Runs { scenario, watchdog: &self.watchdog }.adapt_knobs(&mut stored.case);
         stored.case.ignored_properties.append(&mut which.ignored.of(&[scenario])?);
         stored.case.unbounded |= which.changes.unbounded;
         if which.changes.concern_items() {

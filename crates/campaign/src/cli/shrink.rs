@@ -7,8 +7,8 @@ use sim::End;
 use super::args::Shrink;
 use super::progress::interruption;
 use super::{CommandResult, Context, Error, Exit, in_time, jobs};
-use crate::corpus;
 use crate::corpus::store::CaseStore;
+use crate::corpus::{self, CaseStatus};
 use crate::environment::unless_slow;
 use crate::run::ext4::{self, NotOnExt4};
 use crate::run::needs::Needs;
@@ -35,7 +35,7 @@ impl Context<'_> {
             }
         };
         let Some(failure) = Failure::of(scenario, &stored, &outcome) else {
-            if let Some(reason) = corpus::status::objection(scenario, &stored, &outcome) {
+            if let CaseStatus::Stale(reason) = corpus::status::status_of(scenario, &stored, &outcome) {
                 eprintln!("sim: STALE {name}: {reason}");
                 return Ok(Exit::Corpus);
             }

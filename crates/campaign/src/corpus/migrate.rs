@@ -1,17 +1,16 @@
-//! Adapts old cases to the current knobs of their scenario, and finds the failure of a hosted one again.
+//! Rewrites a stored case for the present format and the present knobs of its scenario. If the bug has moved, a new case replaces it.
 
-use std::collections::BTreeMap;
+use std::path::Path;
 
-use sim::knobs::SUITE_MS;
 use sim::labels::is_reserved;
-use sim::{Expansion, Outcome, free_knobs, is_hosted};
+use sim::{Case, Expansion, Outcome, Spec, free_knobs};
 
-use super::search::Search;
-use super::status::{lost, status_of};
-use super::variations::may_pass_by_chance;
-use super::{CaseStatus, RUSTC, commit};
+use super::search::{PassedCase, Search, Tried, Verdict};
+use super::{CaseStatus, RUSTC, commit, judge};
+use crate::environment::wall::Stopwatch;
 use crate::run::failure::{fired, reached_labels};
-use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
+use crate::run::{Failure, Runs, StoredCase, knobs};
+use crate::sweep::has_suite;
 
 /// The result of a migration.
 pub(crate) enum Migration {
@@ -21,135 +20,83 @@ pub(crate) enum Migration {
         stored: Box<StoredCase>,
         /// The changed knobs, and the origin of a new run. Updates of recorded results are not listed.
         changes: Vec<String>,
-        /// Whether the case still fails.
-        fails: bool,
+        today: Today,
     },
-    /// The case no longer tests its original failure, or this is unknown. A person must decide.
+    /// The case cannot run, has no verdict, or fails in another way. A new case would hide that.
     Unchanged(CaseStatus),
 }
 
-/// Updates a case. New knobs of the system get their value from the case's seed, and removed knobs are dropped. The new case must
-/// still have the expected result, or the original failure with all recorded items and labels.
-///
-/// Otherwise another run with that failure replaces a hosted case. One of an older format needs such a run even if it passes as
-/// expected, because today's rules may only hide its bug.
-pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase, has_older_format: bool) -> Migration {
-    let mut updated = stored.clone();
-    let today = runs.scenario.spec().expand(stored.case.seed, &Expansion::default()).knobs;
-    // Without this knob, the case would pass and test something else.
-    let [had_suite, has_suite] = [&stored.case.knobs, &today].map(|knobs| knobs.contains_key(SUITE_MS));
-    if had_suite && !has_suite {
-        return Migration::Unchanged(CaseStatus::Stale("the case needs its suite: pass that with --suite".into()));
+/// The result of a migrated case.
+pub(crate) enum Today {
+    Fails,
+    /// It has recorded no failure.
+    Passes,
+    /// The search has not found its failure.
+    Fixed(Tried),
+}
+
+/// Updates the case that was read from a path.
+pub(crate) fn migrate(runs: Runs<'_>, search: &Search<'_>, path: &Path, mut stored: StoredCase) -> Migration {
+    let spec = runs.scenario.spec();
+    let mut changes = knobs::adapt(spec, &mut stored.case);
+    changes.extend(remove_unused_knobs(spec, &mut stored.case));
+    if stored.case.knobs.contains_key(sim::knobs::SUITE_MS) == has_suite(spec) {
+        stored.command = stored.command.or_else(|| runs.scenario.command());
     }
-    let changes = adopt_knobs(&mut updated.case.knobs, &today);
-    let outcome = match runs.run(&updated.case) {
-        Ok(outcome) => outcome,
-        Err(RunError::Case(error)) => {
-            return replace(runs, &updated, None, changes, CaseStatus::Stale(error.to_string()));
-        }
-        Err(error) => return Migration::Unchanged(CaseStatus::Error(error)),
-    };
-    let failure = Failure::of(runs.scenario, &updated, &outcome);
-    let may_hide_bug =
-        has_older_format && is_hosted(runs.scenario.spec()) && may_pass_by_chance(runs.scenario, &updated, &outcome);
-    match status_of(runs.scenario, &updated, &outcome) {
-        CaseStatus::AsExpected { .. } if may_hide_bug => {
-            let reason =
-                "it passes, and no other run has shown its failure; if that is fixed, run `replay CASE --save CASE`";
-            return replace(runs, &updated, Some(&outcome), changes, CaseStatus::Stale(reason.into()));
-        }
-        CaseStatus::AsExpected { .. } => {}
-        // A replacement would hide this other failure. A known case only fails by another one.
-        CaseStatus::Failed(other) if is_known(&updated) || !is_recorded(&updated, &other) => {
+    let started = Stopwatch::start();
+    let (stored, today) = match judge(&runs, &mut stored) {
+        (CaseStatus::Failed(other), _) if !is_recorded(&stored, &other) => {
             return Migration::Unchanged(CaseStatus::Failed(other));
         }
-        CaseStatus::Failed(_) if lost(&updated, &outcome).is_none() => {}
-        status => return replace(runs, &updated, Some(&outcome), changes, status),
-    }
-    updated.case.learned.extend(&outcome.learned);
-    updated.command = updated.command.or_else(|| runs.scenario.command().filter(|_| had_suite == has_suite));
-    updated.fired = fired(&updated.case, &outcome);
-    updated.reached = reached_labels(&outcome);
-    let fails = failure.is_some();
-    refresh(&mut updated, failure.as_ref());
-    Migration::Updated { stored: Box::new(updated), changes, fails }
-}
-
-/// Replaces a hosted case by another run with its failure. Any other case keeps its status. It has no outcome if it could not run.
-fn replace(
-    runs: &Runs<'_>,
-    stored: &StoredCase,
-    outcome: Option<&Outcome>,
-    mut changes: Vec<String>,
-    status: CaseStatus,
-) -> Migration {
-    let Some(found) = stored.found.as_ref().filter(|_| is_hosted(runs.scenario.spec())) else {
-        return Migration::Unchanged(status);
-    };
-    let search = Search { runs, stored, found };
-    let varied = outcome.and_then(|outcome| search.in_variations(outcome)).map(|it| (it, "a variation"));
-    let Some((again, origin)) = varied.or_else(|| Some((search.in_campaign()?, "a further campaign"))) else {
-        return Migration::Unchanged(status);
-    };
-    changes.push(format!("found {} again in {origin}", found.signature));
-    Migration::Updated { stored: Box::new(again), changes, fails: true }
-}
-
-/// Adopts the current set of knobs and returns the changes.
-fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>) -> Vec<String> {
-    let mut changes = Vec::new();
-    knobs.retain(|name, value| {
-        let stays = today.contains_key(name) || free_knobs().any(|free| free == name);
-        if !stays {
-            changes.push(format!("removed knob `{name}` (was {value})"));
+        (CaseStatus::AsExpected { .. } | CaseStatus::Failed(_), Some(outcome)) => refreshed(&runs, stored, &outcome),
+        (CaseStatus::NoLongerFails, Some(outcome)) => {
+            let passed = PassedCase { runs, path: path.to_owned(), stored, outcome, took: started.elapsed() };
+            match search.run(&passed) {
+                // The recorded results stay, because they describe the run that has failed.
+                Verdict::NotFound(tried) => (passed.stored, Today::Fixed(tried)),
+                Verdict::Found(again) => {
+                    changes.push(format!("found {} again in {}", again.failure.finding.signature, again.run));
+                    (again.case(), Today::Fails)
+                }
+                Verdict::Undecided(reason) => return Migration::Unchanged(CaseStatus::Undecided(reason)),
+            }
         }
-        stays
-    });
-    // A missing knob of the harness is off. A value from the seed would add a fault to the case.
-    for (name, value) in today.iter().filter(|(name, _)| !is_reserved(name)) {
-        knobs.entry(name.clone()).or_insert_with(|| {
-            changes.push(format!("added knob `{name}` ({value})"));
-            *value
-        });
-    }
-    changes
+        (status, _) => return Migration::Unchanged(status),
+    };
+    Migration::Updated { stored: Box::new(stored), changes, today }
 }
 
-fn is_known(stored: &StoredCase) -> bool {
-    matches!(stored.expect, Expect::Known { .. })
+/// Removes the knobs of the harness that the scenario no longer has, and returns the changes. Without the knob of its suite, a case would
+/// pass and test something else.
+fn remove_unused_knobs(spec: &Spec, case: &mut Case) -> Vec<String> {
+    let today = spec.expand(case.seed, &Expansion::default()).knobs;
+    let is_needed = |name: &str| name == sim::knobs::SUITE_MS || free_knobs().any(|free| free == name);
+    let unused =
+        case.knobs.extract_if(.., |name, _| is_reserved(name) && !today.contains_key(name) && !is_needed(name));
+    unused.map(|(name, value)| format!("removed knob `{name}` (was {value})")).collect()
 }
 
+/// A known case only fails by another failure than its own.
 fn is_recorded(stored: &StoredCase, failure: &Failure) -> bool {
-    stored.found.as_ref().is_some_and(|found| failure.shows(&found.signature, &found.identity))
+    stored.expect.finding().is_none()
+        && stored.found.as_ref().is_some_and(|found| failure.shows(&found.signature, &found.identity))
 }
 
-/// Updates the recorded causes, digest and event of a failing case. The commit changes only with the run.
-fn refresh(stored: &mut StoredCase, failure: Option<&Failure>) {
-    let is_known = is_known(stored);
-    let (Some(found), Some(failure)) = (&mut stored.found, failure) else { return };
-    let digest = failure.digest.to_string();
-    // The causes of a known case say what the user has accepted.
-    if !is_known {
-        found.causes.clone_from(&failure.finding.causes);
+/// Records the results of today's run. The commit changes only with the run.
+fn refreshed(runs: &Runs<'_>, mut stored: StoredCase, outcome: &Outcome) -> (StoredCase, Today) {
+    let failure = Failure::of(runs.scenario, &stored, outcome);
+    stored.case.learned.extend(&outcome.learned);
+    (stored.fired, stored.reached) = (fired(&stored.case, outcome), reached_labels(outcome));
+    let Some(Failure { finding, digest, .. }) = failure else { return (stored, Today::Passes) };
+    if let Some(found) = &mut stored.found {
+        // The causes of a known case say what the user has accepted.
+        if stored.expect.finding().is_none() {
+            found.causes = finding.causes;
+        }
+        if (&found.digest, found.event) != (&digest.to_string(), finding.event) {
+            (found.digest, found.event) = (digest.to_string(), finding.event);
+            (found.commit, found.rustc) = (commit(), RUSTC.into());
+        }
     }
-    if (&found.digest, found.event) != (&digest, failure.finding.event) {
-        (found.digest, found.event) = (digest, failure.finding.event);
-        (found.commit, found.rustc) = (commit(), RUSTC.into());
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn existing_knobs_keep_their_values() {
-        let knobs = |knobs: &[(&str, u64)]| -> BTreeMap<String, u64> {
-            knobs.iter().map(|(name, value)| ((*name).to_owned(), *value)).collect()
-        };
-        let mut old = knobs(&[("batch", 3), ("gone", 7)]);
-        let changes = adopt_knobs(&mut old, &knobs(&[("batch", 9), ("sim.new", 1), ("window", 4)]));
-        assert_eq!(old, knobs(&[("batch", 3), ("window", 4)]));
-        assert_eq!(changes, ["removed knob `gone` (was 7)", "added knob `window` (4)"]);
-    }
+    (stored, Today::Fails)
 }

@@ -7,9 +7,8 @@
 //! | `status` | the current result of a stored case |
 //! | `similar` | the similarity of stored cases |
 //! | `store` | storage of new failures |
-//! | `variations` | the search for a failure whose case passes by chance |
+//! | `search` | the search for the failure of a case that no longer fails |
 //! | `known` | the findings and gaps that the user has accepted |
-//! | `search` | feature `cli`: the search for a failure that a migrated case has lost |
 //! | `migrate`, `prune` | feature `cli`: updates of old cases, and removal of useless ones |
 
 pub(crate) mod format1;
@@ -18,12 +17,10 @@ mod known;
 pub(crate) mod migrate;
 #[cfg(feature = "cli")]
 pub(crate) mod prune;
-#[cfg(feature = "cli")]
-mod search;
+pub(crate) mod search;
 mod similar;
 pub(crate) mod status;
 pub(crate) mod store;
-pub(crate) mod variations;
 
 use std::cmp::Ordering;
 use std::path::{Path, PathBuf};
@@ -34,8 +31,7 @@ use serde::{Deserialize, Deserializer, de};
 use serde_json::Value;
 
 pub(crate) use self::known::{KnownGaps, gaps_path, is_known, read_gaps, read_known_findings, scenario_of};
-pub use self::status::CaseStatus;
-pub(crate) use self::status::judge;
+pub(crate) use self::status::{CaseStatus, judge};
 use crate::environment::outputs::Form;
 use crate::environment::{file, wall};
 use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};

@@ -1,134 +1,84 @@
-//! Finds useless stored cases: copies of better cases, and stale cases beyond repair. A case that may still fail stays.
+//! Finds useless stored cases: copies of better cases, and fixed cases that no longer inject their faults. A case that may still fail stays.
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 
-use sim::Outcome;
-
-use super::migrate::{Migration, migrate};
+use super::search::{FoundAgain, PassedCase, Search, Verdict};
 use super::similar::similarity;
+use super::status::lost;
 use super::store::rank;
-use super::variations::{Variations, Verdict};
 use super::{CaseStatus, judge, list, read};
-use crate::environment::Place;
 use crate::environment::wall::Stopwatch;
-use crate::run::{Expect, Failure, Runs, StoredCase};
+use crate::run::{Failure, Runs, StoredCase};
 use crate::triage::FailureKey;
 
 /// The decision about a stored case.
-pub(crate) enum Decision {
-    /// Keep it.
+pub(crate) enum Decision<'a> {
     Keep,
     /// Remove it, for this reason.
     Remove(String),
-    /// Keep it and report it, because a person must decide.
-    Review(String),
-}
-
-/// A stored case that has run.
-struct Ran<'a> {
-    runs: Runs<'a>,
-    path: PathBuf,
-    stored: StoredCase,
-    outcome: Outcome,
-    took: Duration,
+    /// Keep it and report it, because it has no result. Another version, machine or option may be able to run it.
+    Review(CaseStatus),
+    /// Keep it, because another run of this scenario shows its failure.
+    Moved(Runs<'a>, Box<FoundAgain>),
 }
 
 /// Decides about the stored cases of one scenario, in the order of their names.
 ///
 /// # Errors
 /// Returns the error of the file system.
-pub(crate) fn decisions(runs: &Runs<'_>, place: &Place) -> io::Result<Vec<(PathBuf, Decision)>> {
-    let (mut decisions, mut usable, mut all) = (Vec::new(), Vec::new(), Vec::new());
-    for path in list(&place.corpus, runs.scenario.name())? {
-        let (status, ran) = match run(runs, &path) {
-            Ok(judged) => judged,
-            Err(review) => {
-                decisions.push((path, review));
+pub(crate) fn decisions<'a>(runs: Runs<'a>, search: &Search<'_>) -> io::Result<Vec<(PathBuf, Decision<'a>)>> {
+    let (mut decisions, mut usable, mut passed) = (Vec::new(), Vec::new(), Vec::new());
+    for path in list(&search.place.corpus, runs.scenario.name())? {
+        let (runs, mut stored) = match open(runs, &path) {
+            Ok(opened) => opened,
+            Err(reason) => {
+                decisions.push((path, Decision::Review(CaseStatus::Stale(reason))));
                 continue;
             }
         };
-        match status {
-            CaseStatus::Stale(reason) => decisions.push((path, stale(&ran.runs, &ran.stored, reason))),
-            CaseStatus::Error(_) | CaseStatus::Undecided(_) => decisions.push((path, Decision::Keep)),
-            CaseStatus::Failed(_) | CaseStatus::AsExpected { .. } => {
-                let failure = Failure::of(ran.runs.scenario, &ran.stored, &ran.outcome);
-                usable.push((path, ran.stored.clone(), failure.as_ref().map(Failure::key)));
+        let started = Stopwatch::start();
+        match judge(&runs, &mut stored) {
+            (status, None) => decisions.push((path, Decision::Review(status))),
+            (CaseStatus::Undecided(_), _) => decisions.push((path, Decision::Keep)),
+            (CaseStatus::NoLongerFails, Some(outcome)) => {
+                // A known case may guard against the return of its bug, and its document needs an update first.
+                let is_protected = !stored.note.is_empty() || stored.expect.finding().is_some();
+                match lost(&stored, &outcome) {
+                    _ if is_protected => decisions.push((path.clone(), Decision::Keep)),
+                    Some(loss) => decisions.push((path.clone(), Decision::Remove(format!("it passes, and {loss}")))),
+                    None => usable.push((path.clone(), stored.clone(), None)),
+                }
+                passed.push(PassedCase { runs, path, stored, outcome, took: started.elapsed() });
+            }
+            (_, Some(outcome)) => {
+                let key = Failure::of(runs.scenario, &stored, &outcome).as_ref().map(Failure::key);
+                usable.push((path, stored, key));
             }
         }
-        all.push(ran);
     }
     decisions.extend(decide_copies(usable));
     for (path, decision) in decisions.iter_mut().filter(|(_, decision)| matches!(decision, Decision::Remove(_))) {
-        if let Some(doubt) = all.iter().find(|ran| ran.path == *path).and_then(|ran| ran.doubt(place)) {
-            *decision = Decision::Review(doubt);
+        let Some(case) = passed.iter().find(|case| case.path == *path) else { continue };
+        match search.run(case) {
+            Verdict::NotFound(_) => {}
+            Verdict::Found(again) => *decision = Decision::Moved(case.runs, again),
+            Verdict::Undecided(reason) => *decision = Decision::Review(CaseStatus::Undecided(reason)),
         }
     }
     decisions.sort_by_key(|(path, _)| path.clone());
     Ok(decisions)
 }
 
-/// Runs a case, or leaves it to the user. Another version, machine or option may be able to run it.
-fn run<'a>(runs: &Runs<'a>, path: &Path) -> Result<(CaseStatus, Ran<'a>), Decision> {
-    let stored = read(path).map_err(|unreadable| Decision::Review(unreadable.reason))?;
-    let scenario = runs.scenario.for_command(stored.command.as_ref());
-    let runs = Runs { scenario: scenario.map_err(|error| Decision::Review(error.to_string()))?, ..*runs };
-    let started = Stopwatch::start();
-    match judge(&runs, &stored) {
-        (status, Some(outcome)) => {
-            Ok((status, Ran { runs, path: path.to_owned(), stored, outcome, took: started.elapsed() }))
-        }
-        (CaseStatus::Stale(reason), None) => {
-            Err(Decision::Review(repair(&migrate(&runs, &stored, false), &reason).unwrap_or(reason)))
-        }
-        (CaseStatus::Error(error), None) => Err(Decision::Review(error.to_string())),
-        (status, None) => unreachable!("a case without an outcome is not {status:?}"),
-    }
-}
-
-impl Ran<'_> {
-    /// Returns why the case may have passed by chance.
-    fn doubt(&self, place: &Place) -> Option<String> {
-        let Ran { runs, path, stored, outcome, took } = self;
-        let stop = &AtomicBool::new(false);
-        let variations = Variations { runs: *runs, stored, outcome, took: *took, seed_time: None, time: None, stop };
-        match variations.search(path, place) {
-            Verdict::Clean => None,
-            Verdict::Failed(_) => Some("it passes, but one of its variations fails; run `corpus check`".into()),
-            Verdict::Undecided(reason) => Some(reason),
-        }
-    }
-}
-
-/// Decides about a stale case that has run.
-fn stale(runs: &Runs<'_>, stored: &StoredCase, reason: String) -> Decision {
-    match (repair(&migrate(runs, stored, false), &reason), &stored.expect) {
-        (Some(advice), _) => Decision::Review(advice),
-        // If a third-party bug is gone, its finding needs an update first. The case may also guard against its return.
-        (_, Expect::Known { finding, .. }) => Decision::Review(format!("{reason}; update {finding} first")),
-        _ if !stored.note.is_empty() => Decision::Review(format!("{reason}; it has a note")),
-        _ if runs.today(stored).is_some() => Decision::Review(format!("{reason}; it still fails")),
-        _ => Decision::Remove(reason),
-    }
-}
-
-/// Adds to the reason why a case is stale what the current knobs make of it, unless that is stale too.
-fn repair(migration: &Migration, reason: &str) -> Option<String> {
-    match migration {
-        Migration::Updated { .. } => Some(format!("{reason}; run `corpus migrate`")),
-        Migration::Unchanged(CaseStatus::Failed(failure)) => {
-            Some(format!("{reason}; with the current knobs it fails with {}", failure.finding.signature))
-        }
-        Migration::Unchanged(CaseStatus::Undecided(more)) => Some(format!("{reason}; {more}")),
-        Migration::Unchanged(CaseStatus::Error(error)) => Some(format!("{reason}; {error}")),
-        Migration::Unchanged(CaseStatus::Stale(_) | CaseStatus::AsExpected { .. }) => None,
-    }
+/// Returns a case with the scenario of its command, or the reason why it cannot run.
+fn open<'a>(runs: Runs<'a>, path: &Path) -> Result<(Runs<'a>, StoredCase), String> {
+    let stored = read(path).map_err(|unreadable| unreadable.reason)?;
+    let scenario = runs.scenario.for_command(stored.command.as_ref()).map_err(|error| error.to_string())?;
+    Ok((Runs { scenario, ..runs }, stored))
 }
 
 /// Keeps the best of several similar cases with the same command and the same failure today, and every case with a note.
-fn decide_copies(mut usable: Vec<(PathBuf, StoredCase, Option<FailureKey>)>) -> Vec<(PathBuf, Decision)> {
+fn decide_copies<'a>(mut usable: Vec<(PathBuf, StoredCase, Option<FailureKey>)>) -> Vec<(PathBuf, Decision<'a>)> {
     usable.sort_by_key(|(path, stored, _)| (rank(stored), stored.note.is_empty(), path.clone()));
     let mut kept: Vec<(_, Option<FailureKey>, PathBuf)> = Vec::new();
     let mut decisions = Vec::new();

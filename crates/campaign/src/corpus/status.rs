@@ -3,23 +3,26 @@
 use sim::{End, Outcome};
 
 use super::known::shows_another;
+use super::search::records_failure;
 use crate::run::errors::is_incident;
-use crate::run::failure::{accepted, fired};
+use crate::run::failure::accepted;
 use crate::run::flaky::CalmTests;
 use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
 
-/// The current status of a stored case.
+/// The result of a stored case's own run.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum CaseStatus {
-    /// The expected result.
+pub(crate) enum CaseStatus {
+    /// The expected failure, or a pass of a case that has recorded no failure.
     AsExpected {
         /// Whether it is a known failure.
         known: bool,
     },
     /// An unexpected failure.
     Failed(Box<Failure>),
-    /// The case no longer tests its original failure.
+    /// The run lacks the failure that the case has recorded. Only a [search](super::search) tells a fix from a bug that has moved.
+    NoLongerFails,
+    /// The case cannot run, because its scenario, test or program is gone.
     Stale(String),
     /// It is unknown whether progress was possible.
     Undecided(String),
@@ -28,10 +31,11 @@ pub enum CaseStatus {
 }
 
 /// Runs a stored case in [its scenario](Scenario::for_command), and returns its status. It has no outcome if the case could not run, and so
-/// may still fail.
-pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option<Outcome>) {
+/// may still fail. The case gets the present knobs of the scenario.
+pub(crate) fn judge(runs: &Runs<'_>, stored: &mut StoredCase) -> (CaseStatus, Option<Outcome>) {
     runs.warn_of_versions(stored);
-    let outcome = match runs.run(&stored.case) {
+    runs.adapt_knobs(&mut stored.case);
+    let outcome = match runs.resuming(&stored.case, || runs.run(&stored.case)) {
         Ok(outcome) => outcome,
         Err(RunError::Case(error)) => return (CaseStatus::Stale(error.to_string()), None),
         Err(RunError::Mistake(mistake)) if runs.scenario.is_of_a_case() => {
@@ -39,61 +43,49 @@ pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option
         }
         Err(error) => return (CaseStatus::Error(error), None),
     };
-    if let Some(reason) = objection(runs.scenario, stored, &outcome) {
-        return (CaseStatus::Stale(reason.into()), None);
+    match status_of(runs.scenario, stored, &outcome) {
+        stale @ CaseStatus::Stale(_) => (stale, None),
+        status => {
+            runs.warn_of_inputs(stored, &outcome);
+            (status, Some(outcome))
+        }
     }
-    runs.warn_of_inputs(stored, &outcome);
-    (status_of(runs.scenario, stored, &outcome), Some(outcome))
-}
-
-/// Returns why a run without a violation may have lacked the test of its case.
-pub(crate) fn objection(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<&'static str> {
-    scenario.constant::<CalmTests>().filter(|_| outcome.violation().is_none())?.objection(stored, &outcome.end)
 }
 
 /// Returns the status of a case after a run with this outcome.
-pub fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> CaseStatus {
-    if let Some(reason) = objection(scenario, stored, outcome) {
-        return CaseStatus::Stale(reason.into());
-    }
-    let shown = outcome.violation().map(|violation| violation.signature.as_str());
-    if shown.is_some_and(is_incident) {
-        return CaseStatus::AsExpected { known: false };
-    }
-    let as_expected = |known| lost(stored, outcome).map_or(CaseStatus::AsExpected { known }, CaseStatus::Stale);
-    match (&stored.expect, shown) {
-        (Expect::Signature(expected), Some(shown)) if expected == shown => as_expected(false),
-        (Expect::Known { known, .. }, Some(shown))
-            if known == shown && !outcome.violation().is_some_and(|it| shows_another(stored, it)) =>
-        {
-            as_expected(true)
+pub(crate) fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> CaseStatus {
+    let Some(violation) = outcome.violation() else { return without_violation(scenario, stored, outcome) };
+    match &stored.expect {
+        _ if is_incident(&violation.signature) => CaseStatus::AsExpected { known: false },
+        Expect::Signature(expected) if *expected == violation.signature => CaseStatus::AsExpected { known: false },
+        Expect::Known { known, .. } if *known == violation.signature && !shows_another(stored, violation) => {
+            CaseStatus::AsExpected { known: true }
         }
-        (_, Some(_)) if accepted(scenario, &stored.case, stored.swept_fault, outcome).is_some() => as_expected(true),
-        (_, Some(_)) => {
+        _ if accepted(scenario, &stored.case, stored.swept_fault, outcome).is_some() => {
+            CaseStatus::AsExpected { known: true }
+        }
+        _ => {
             let unmarked = StoredCase { expect: Expect::Pass, ..stored.clone() };
             let failure = Failure::of(scenario, &unmarked, outcome).expect("a violation is a failure");
             CaseStatus::Failed(Box::new(failure))
         }
-        // An ignored property cannot fail, so its case is as good as before.
-        (Expect::Signature(expected) | Expect::Known { known: expected, .. }, None)
-            if scenario.ignored(&stored.case).contains(expected) =>
-        {
-            CaseStatus::AsExpected { known: false }
-        }
-        (Expect::Signature(expected) | Expect::Known { known: expected, .. }, None) => {
-            CaseStatus::Stale(format!("it no longer fails with {expected}"))
-        }
-        (Expect::Pass, None) => match (&outcome.end, as_expected(false)) {
-            (End::Undecided(reason), CaseStatus::AsExpected { .. }) => CaseStatus::Undecided(reason.clone()),
-            (_, status) => status,
-        },
     }
 }
 
-/// Returns a recorded item or label that the run no longer has. Without it the case tests something else, even if the result
-/// is the same.
+fn without_violation(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> CaseStatus {
+    let objection = scenario.constant::<CalmTests>().and_then(|calm| calm.objection(stored, &outcome.end));
+    match (objection, &outcome.end) {
+        (Some(reason), _) => CaseStatus::Stale(reason.into()),
+        (None, End::Undecided(reason)) => CaseStatus::Undecided(reason.clone()),
+        (None, _) if records_failure(scenario, stored) => CaseStatus::NoLongerFails,
+        (None, _) => CaseStatus::AsExpected { known: false },
+    }
+}
+
+/// Returns a recorded item or label that the run no longer has. The case then tests something else than when it was found.
+#[cfg(feature = "cli")]
 pub(crate) fn lost(stored: &StoredCase, outcome: &Outcome) -> Option<String> {
-    let fired_now = fired(&stored.case, outcome);
+    let fired_now = crate::run::failure::fired(&stored.case, outcome);
     let item = stored.fired.iter().find(|id| !fired_now.contains(id));
     let label = stored.reached.iter().find(|label| !outcome.reached.contains_key(label.as_str()));
     let item = item.map(|id| format!("item {id} is no longer injected"));

@@ -34,7 +34,7 @@ pub(crate) struct HandledFailure {
     pub(crate) report: FailureReport,
     /// The file into which this campaign has written the whole report.
     pub(super) report_file: Option<PathBuf>,
-    /// Whether a stored case or one of its variations has shown it.
+    /// Whether a stored case, or the search for its failure, has shown it.
     pub(super) was_stored: bool,
     /// Whether it has had no further run, because it is like another failure.
     pub(crate) is_brief: bool,

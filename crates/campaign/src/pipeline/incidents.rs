@@ -131,7 +131,7 @@ impl Announced {
 
 impl Pipeline<'_> {
     pub(super) fn announcer<'a>(&'a self, scenario: &'a Scenario) -> Announcer<'a> {
-        let (runs, folder) = (self.runs(scenario), self.incident_folder());
+        let (runs, folder) = (self.runs(scenario), self.folder_outside_of_corpus());
         Announcer { runs, place: self.place, folder, state: Mutex::default() }
     }
 
@@ -159,13 +159,13 @@ impl Pipeline<'_> {
 
     fn store_incident(&self, scenario: &Scenario, seen: &Seen) -> Option<Incident> {
         let kind = seen.error.incident?;
-        let case = store(self.runs(scenario), self.place, self.incident_folder(), seen);
+        let case = store(self.runs(scenario), self.place, self.folder_outside_of_corpus(), seen);
         let replay = case.as_ref().map(|path| self.printer.replay_case(path, &BTreeSet::new()).to_string());
         Some(Incident { kind, seen: seen.clone(), case, replay })
     }
 
     /// A CI job uploads the folder of `--out`. A campaign looks for stored cases one level higher.
-    fn incident_folder(&self) -> &Path {
+    pub(super) fn folder_outside_of_corpus(&self) -> &Path {
         if self.directory == self.place.corpus { &self.place.scratch } else { &self.directory }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! | stage | module | does |
 //! |---|---|---|
-//! | 1 | `stored` | runs the stored cases; their variations wait for the fresh seeds |
+//! | 1 | `stored` | runs the stored cases; the search for a failure that a case has lost waits for the fresh seeds |
 //! | 2 | `seeds`, `forecast`, `provisional`, `flaky`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
 //! | 3 | `warning`, `luck`, `repeats`, `accepted`, `incidents` | judges whether the seeds tested enough, runs a few of them twice, and lists their incidents |
 //! | 4 | `compare`, `history`, `previous`, `failures`, `effort`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
@@ -162,7 +162,7 @@ impl Pipeline<'_> {
         let mut findings = Findings::default();
         scenarios.iter().for_each(|scenario| corpus::read_known_findings(&self.place.corpus, scenario));
         let with_corpus = if matches!(seeds, Seeds::Shard) { &[] } else { scenarios };
-        let fixed = with_corpus.iter().flat_map(|scenario| self.run_corpus(scenario, &mut findings)).collect();
+        let passed = with_corpus.iter().flat_map(|scenario| self.run_corpus(scenario, &mut findings)).collect();
         let (mut shrink_time, provisional) = (self.shrink_time, Provisional::default());
         for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
             let mut report = match seeds {
@@ -191,7 +191,7 @@ impl Pipeline<'_> {
             }
             findings.scenarios.push(result);
         }
-        self.vary_fixed(fixed, &mut findings);
+        self.search_for_failures(passed, &mut findings);
         if self.campaign.keep_going {
             self.handle_failures(
                 &mut findings.scenarios,

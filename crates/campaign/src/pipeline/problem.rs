@@ -25,8 +25,8 @@ pub(crate) enum Cause {
     Unlisted { folder: PathBuf, error: io::Error },
     /// A stored file is not a case.
     Unreadable(Unreadable),
-    /// A case no longer tests its original failure.
-    Stale { case: PathBuf, reason: String, is_for_a_knob: bool },
+    /// A case cannot run.
+    Stale { case: PathBuf, reason: String },
     /// It is unknown whether progress was possible in a case.
     UndecidedCase { case: PathBuf, reason: String },
     /// The run of a case has no outcome.
@@ -109,7 +109,7 @@ impl fmt::Display for Problem {
         match cause {
             Cause::Unlisted { folder, error } => write!(f, "{}: {error}", folder.display()),
             Cause::Unreadable(unreadable) => unreadable.fmt(f),
-            Cause::Stale { case, reason, .. } => write!(f, "STALE {}: {reason}", case.display()),
+            Cause::Stale { case, reason } => write!(f, "STALE {}: {reason}", case.display()),
             Cause::UndecidedCase { case, reason } => write!(f, "UNDECIDED {}: {reason}", case.display()),
             Cause::BugInCase { case, error } => write!(f, "{}: {error}", case.display()),
             Cause::Bug { seed, reason, .. } => write!(f, "{scenario}  seed {seed}: {reason}"),

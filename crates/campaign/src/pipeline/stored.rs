@@ -5,19 +5,22 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use sim::{INSTRUMENTED, Outcome, is_hosted, is_instrumented, is_refused_for_a_knob};
+use sim::{INSTRUMENTED, Outcome, is_instrumented};
 
 use super::effort::Effort;
 use super::lines::found_line;
 use super::seeds::run_time;
 use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing, share};
-use crate::corpus::variations::{Variations, Varied, Verdict};
+use crate::corpus::search::{FoundAgain, PassedCase, Search, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
 use crate::run::failure::accepted;
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
+
+/// A quick round has no time limit to share, so its searches get this fraction of its own time.
+const QUICK_SHARE: u32 = 4;
 
 /// The result of a stored case.
 pub(crate) struct StoredResult {
@@ -39,19 +42,9 @@ pub(crate) struct Accepted {
     pub(crate) has_passed: bool,
 }
 
-/// The case of a failure that now passes, perhaps by chance.
-pub(super) struct Passing<'a> {
-    scenario: &'a Scenario,
-    path: PathBuf,
-    stored: StoredCase,
-    outcome: Outcome,
-    /// The real time of its run.
-    took: Duration,
-}
-
 impl Pipeline<'_> {
-    /// Runs the stored cases of a scenario. Returns those whose variations are due.
-    pub(super) fn run_corpus<'a>(&self, scenario: &'a Scenario, findings: &mut Findings<'_>) -> Vec<Passing<'a>> {
+    /// Runs the stored cases of a scenario. Returns those that no longer fail.
+    pub(super) fn run_corpus<'a>(&'a self, scenario: &'a Scenario, findings: &mut Findings<'_>) -> Vec<PassedCase<'a>> {
         let paths = corpus::list(&self.place.corpus, scenario.name()).unwrap_or_else(|error| {
             let folder = self.place.corpus.join(scenario.name());
             self.add(Problem::of(scenario, Cause::Unlisted { folder, error }), findings);
@@ -79,67 +72,79 @@ impl Pipeline<'_> {
         passing
     }
 
-    /// Runs one stored case with its variations, and adds its result or its problem.
+    /// Runs one stored case, with the whole search if it no longer fails, and adds its result or its problem.
     pub(crate) fn run_stored(&self, scenario: &Scenario, path: &Path, stored: StoredCase, findings: &mut Findings<'_>) {
-        let passing = self.judge_stored(scenario, path, stored, findings);
-        self.vary_fixed(passing.into_iter().collect(), findings);
+        if let Some(case) = self.judge_stored(scenario, path, stored, findings) {
+            self.add_verdict(&case, self.search(None).run(&case), findings);
+        }
     }
 
-    /// Runs the variations of these cases. They have a time of their own, so that the fresh seeds keep theirs.
-    pub(super) fn vary_fixed(&self, cases: Vec<Passing<'_>>, findings: &mut Findings<'_>) {
-        let started = Stopwatch::start();
-        for (left, passing) in (1..=cases.len()).rev().zip(cases) {
-            if self.is_over(passing.scenario, findings) {
+    /// Searches for the failures of these cases. That has a time of its own, so that the fresh seeds keep theirs.
+    pub(super) fn search_for_failures(&self, mut cases: Vec<PassedCase<'_>>, findings: &mut Findings<'_>) {
+        // An expected or accepted failure changes no verdict, wherever it is now.
+        cases.retain(|case| case.stored.expect == Expect::Pass);
+        let of_round =
+            || findings.scenarios.iter().map(|result| result.report.wall_time).sum::<Duration>() / QUICK_SHARE;
+        let (time, started) = (self.campaign.time.or(self.campaign.is_quick.then(of_round)), Stopwatch::start());
+        for (left, case) in (1..=cases.len()).rev().zip(cases) {
+            if self.is_over(case.runs.scenario, findings) {
                 continue;
             }
-            let Passing { scenario, path, .. } = &passing;
-            let time = share(self.campaign.time, started.elapsed(), left);
-            let verdict = self.variations(&passing, time).search(path, self.place);
-            let result = findings.stored.iter().position(|result| result.path == *path);
-            match (verdict, result) {
-                (Verdict::Failed(varied), Some(at)) => {
-                    findings.stored[at].failure = Some(self.varied_failure(scenario, *varied));
-                }
-                (Verdict::Undecided(reason), Some(at)) => {
-                    let case = self.place.shown(&findings.stored.remove(at).path).to_owned();
-                    self.add(Problem::of(scenario, Cause::UndecidedCase { case, reason }), findings);
-                }
-                _ => {}
+            // The case of another command has a scenario of its own, about which the campaign says nothing.
+            let own = findings.scenarios.iter().find(|result| std::ptr::eq(result.scenario, case.runs.scenario));
+            let search = self.search(share(time, started.elapsed(), left));
+            if let Some(verdict) = search.finish(&case, own.map(|result| &result.report)) {
+                self.add_verdict(&case, verdict, findings);
             }
         }
     }
 
-    fn variations<'b>(&'b self, passing: &'b Passing<'_>, time: Option<Duration>) -> Variations<'b> {
-        let Passing { scenario, stored, outcome, took, .. } = passing;
-        let (runs, seed_time) = (self.runs(scenario), self.seed_time);
-        Variations { runs, stored, outcome, took: *took, seed_time, time, stop: self.stop }
+    fn search(&self, time: Option<Duration>) -> Search<'_> {
+        let Pipeline { place, seed_time, stop, shrink_time, .. } = *self;
+        Search { place, jobs: self.campaign.jobs, shrinking: shrink_time, seed_time, time, stop }
     }
 
-    /// Runs one stored case, and adds its result or its problem. Returns it if its variations are due.
-    fn judge_stored<'a>(
+    fn add_verdict(
         &self,
+        PassedCase { runs, path, .. }: &PassedCase<'_>,
+        verdict: Verdict,
+        findings: &mut Findings<'_>,
+    ) {
+        let (case, progress) = (self.place.shown(path).to_owned(), self.watchdog.progress());
+        let at =
+            findings.stored.iter().position(|result| result.path == *path).expect("a case that passes has a result");
+        match verdict {
+            Verdict::NotFound(tried) => progress.print(&format!("{}: this case now passes: {tried}", case.display())),
+            Verdict::Found(again) if again.is_expected => progress.print(&format!("{}, as expected", again.origin())),
+            Verdict::Found(again) => findings.stored[at].failure = Some(self.moved_failure(runs.scenario, *again)),
+            Verdict::Undecided(reason) => {
+                findings.stored.remove(at);
+                self.add(Problem::of(runs.scenario, Cause::UndecidedCase { case, reason }), findings);
+            }
+        }
+    }
+
+    /// Runs one stored case, and adds its result or its problem. Returns it if it no longer fails.
+    fn judge_stored<'a>(
+        &'a self,
         scenario: &'a Scenario,
         path: &Path,
         mut stored: StoredCase,
         findings: &mut Findings<'_>,
-    ) -> Option<Passing<'a>> {
+    ) -> Option<PassedCase<'a>> {
         stored.case.ignored_properties.extend(scenario.own(&self.campaign.ignored_properties));
         let (case, should_pass) = (self.place.shown(path).to_owned(), stored.expect == Expect::Pass);
         let scenario = match corpus::scenario_of(&self.place.corpus, scenario, &stored) {
             Ok(scenario) => scenario,
             Err(_) if self.stop.load(Ordering::Relaxed) => return None,
             Err(error) => {
-                self.add(
-                    Problem::of(scenario, Cause::Stale { case, reason: error.to_string(), is_for_a_knob: false }),
-                    findings,
-                );
+                self.add(Problem::of(scenario, Cause::Stale { case, reason: error.to_string() }), findings);
                 return None;
             }
         };
         let (runs, run_time) = (self.runs(scenario), run_time(self.seed_time, self.campaign.time));
         let started = Stopwatch::start();
-        let judge = || runs.resuming(&stored.case, || corpus::judge(&runs, &stored));
-        let (status, outcome) = match within(move |age| age >= run_time, judge) {
+        let (status, outcome) = match within(move |age| age >= run_time, || corpus::judge(&runs, &mut stored)) {
             Ok(judged) => judged,
             Err(Abandoned { is_interrupted: true, .. }) => return None,
             Err(Abandoned { reason, .. }) => (CaseStatus::Undecided(reason), None),
@@ -148,25 +153,18 @@ impl Pipeline<'_> {
         let is_covered = outcome
             .as_ref()
             .is_some_and(|outcome| accepted(scenario, &stored.case, stored.swept_fault, outcome).is_some());
-        let has_passed = matches!(status, CaseStatus::Stale(_)) && outcome.is_some() && violation.is_none();
+        let has_passed = outcome.is_some() && violation.is_none() && !matches!(status, CaseStatus::AsExpected { .. });
         let reason = stored.expect.finding().filter(|_| !matches!(status, CaseStatus::Failed(_)));
         let accepted = reason.map(|reason| Accepted { reason: reason.to_owned(), has_passed });
-        let took = started.elapsed();
-        let passing =
-            outcome.map(|outcome| Passing { scenario, path: path.to_owned(), stored: stored.clone(), outcome, took });
-        let mut passing = passing.filter(|passing| self.variations(passing, None).are_due(path, self.place));
-        // A stale case ends a test before its seeds, and a variation may show that it is not fixed at all.
-        let is_urgent = |_: &mut Passing<'_>| !matches!(status, CaseStatus::AsExpected { .. });
-        let vary = |passing| self.variations(&passing, self.campaign.time).search(path, self.place);
-        let verdict = passing.take_if(is_urgent).map_or(Verdict::Clean, vary);
-        // Those of a state machine take no time to speak of.
-        if passing.is_some() && is_hosted(scenario.spec()) {
-            let line = format!("{}: this case now passes; its variations follow the fresh seeds", case.display());
-            self.watchdog.progress().print(&line);
-        }
-        let (status, varied) = verdict.with_status(status);
+        let passed = outcome.filter(|_| status == CaseStatus::NoLongerFails).map(|outcome| PassedCase {
+            runs,
+            path: path.to_owned(),
+            stored: stored.clone(),
+            outcome,
+            took: started.elapsed(),
+        });
         let judged = match status {
-            _ if let Some(varied) = varied => Ok((false, Some(self.varied_failure(scenario, varied)))),
+            CaseStatus::NoLongerFails => Ok((false, None)),
             CaseStatus::AsExpected { known } => Ok((known, None)),
             CaseStatus::Failed(failure) => {
                 self.announce(scenario, &failure, path);
@@ -181,10 +179,8 @@ impl Pipeline<'_> {
                 Ok((false, Some(self.stored_failure(scenario, path, &stored, *failure, effort))))
             }
             // The fix of an accepted bug must not turn a campaign red.
-            CaseStatus::Stale(_) if has_passed && accepted.is_some() => Ok((false, None)),
-            CaseStatus::Stale(reason) => {
-                Err(Cause::Stale { case, reason, is_for_a_knob: is_refused_for_a_knob(scenario.spec(), &stored.case) })
-            }
+            CaseStatus::Undecided(_) if has_passed && accepted.is_some() => Ok((false, None)),
+            CaseStatus::Stale(reason) => Err(Cause::Stale { case, reason }),
             CaseStatus::Undecided(reason) => Err(Cause::UndecidedCase { case, reason }),
             CaseStatus::Error(error) => Err(Cause::BugInCase { case, error }),
         };
@@ -198,7 +194,7 @@ impl Pipeline<'_> {
             }
             Err(cause) => self.add(Problem::of(scenario, cause), findings),
         }
-        passing
+        passed
     }
 
     /// Handles the failure of a replayed seed. It is shrunk only if no shrunk case of this seed shows it.
@@ -221,7 +217,8 @@ impl Pipeline<'_> {
         }
     }
 
-    fn varied_failure(&self, scenario: &Scenario, Varied { failure, found, case }: Varied) -> HandledFailure {
+    fn moved_failure(&self, scenario: &Scenario, again: FoundAgain) -> HandledFailure {
+        let (case, found, failure) = (again.write(self.folder_outside_of_corpus()), again.origin(), again.failure);
         case.iter().for_each(|path| self.announce(scenario, &failure, path));
         let replay = self.printer.replay_case(case.as_deref().unwrap_or(Path::new("case.json")), &BTreeSet::new());
         let explanation =

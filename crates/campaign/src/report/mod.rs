@@ -387,7 +387,7 @@ impl Report {
         self.incidents.merge(incidents);
         // A pair counts its own runs.
         if variant.case.mode.overlap.is_none() {
-            self.swept.get_or_insert_default().take(&outcome, failure.as_ref());
+            self.swept.get_or_insert_default().take(&variant.case, &outcome, failure.as_ref());
         }
         if let End::Undecided(reason) = &outcome.end {
             let reason = format!("{reason}, {}", variant.describe());

@@ -5,8 +5,8 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 use sim::dense::is_dense;
-use sim::sweep::{PointClass, Strike, struck_points};
-use sim::{End, Hex, Outcome};
+use sim::sweep::{PointClass, Strike, is_swept, struck_points};
+use sim::{Action, Case, End, Hex, Outcome};
 
 use super::Failed;
 use crate::quantity::{counted, in_words};
@@ -34,6 +34,9 @@ pub(crate) struct Swept {
     /// The variants of a suite's first round that have run, and their whole number.
     #[serde(skip)]
     pub(crate) first_round_progress: (usize, usize),
+    /// The different actions of the variants.
+    #[serde(skip)]
+    pub(crate) actions: Vec<Action>,
 }
 
 /// The progress in one class of points.
@@ -74,7 +77,9 @@ impl Failed {
 }
 
 impl Swept {
-    pub(crate) fn take(&mut self, outcome: &Outcome, failure: Option<&Failure>) {
+    pub(crate) fn take(&mut self, case: &Case, outcome: &Outcome, failure: Option<&Failure>) {
+        let item = case.plan.items.iter().find(|item| is_swept(item) && !self.actions.contains(&item.action));
+        self.actions.extend(item.map(|item| item.action.clone()));
         self.variants += 1;
         self.failed += u64::from(failure.is_some());
         self.known += u64::from(failure.is_some_and(|failure| failure.accepted.is_some()));

@@ -128,8 +128,9 @@ impl Failure {
         })
     }
 
-    /// Adds the exit or the incident behind it, from the errors of its run.
-    pub(crate) fn with_exit(self, errors: &RunErrors) -> Failure {
+    /// Adds the exit or the incident behind it, and the disturbed request, from the errors of its run.
+    pub(crate) fn with_exit(mut self, errors: &RunErrors) -> Failure {
+        self.stored.request = errors.operation.routes.route().map(|it| it.route.clone()).or(self.stored.request);
         // Its sentence quotes a log line, which may have a secret of this seed.
         let exit = errors.exit_behind(&self.finding).filter(|_| crate::secrets::knows_all());
         let incident = self.stored.case.learned.incident.and_then(|key| errors.awaited(key));
@@ -367,6 +368,9 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.learned.extend(&outcome.learned);
+    if let Some(calm) = scenario.constant::<CalmTests>().filter(|_| outcome.violation().is_some()) {
+        with_results.case.learned.is_test_unlisted = calm.omits_test_of(&with_results.case);
+    }
     with_results.kept_message = stored.kept_message.and(outcome.violation()).and_then(triage::symptom_and_message);
     outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);
@@ -375,8 +379,7 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
 }
 
 fn expected(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Expect {
-    // A passed run of a scenario with an expected failure is stored as "pass". Otherwise the case would be stale at
-    // once.
+    // A passed run of a scenario with an expected failure is stored as "pass", because its case has no failure to lose.
     let Some(violation) = outcome.violation() else { return Expect::Pass };
     match &stored.expect {
         // Keep the mark of a known failure, or the case would count as a regression.
@@ -395,7 +398,7 @@ fn struck(case: &Case, outcome: &Outcome) -> Vec<Item> {
     struck.into_iter().map(|(_, item)| item).collect()
 }
 
-/// Returns the reached labels, without assertions and the counters of the harness. A fix may well leave no write unread, and must not make the case stale.
+/// Returns the reached labels, without assertions and the counters of the harness. A fix may well leave no write unread, while its case tests as much as before.
 pub(crate) fn reached_labels(outcome: &Outcome) -> Vec<String> {
     let is_own = |label: &str| !is_reserved(label) && !label.starts_with(sim::ASSERTION_PREFIX);
     outcome.reached.keys().filter(|label| is_own(label)).map(|label| (*label).to_owned()).collect()

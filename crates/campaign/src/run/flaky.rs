@@ -141,6 +141,11 @@ impl CalmTests {
 
     /// Whether the command certainly does not run the test of a case.
     pub fn lacks_test_of(&self, case: &Case) -> bool {
+        self.omits_test_of(case) && !case.learned.is_test_unlisted
+    }
+
+    /// Whether the runner names all tests that pass, and the test of a case is not among them.
+    pub(super) fn omits_test_of(&self, case: &Case) -> bool {
         self.names_all && TestId::of_case(case).is_some_and(|id| !self.tests.contains(&id))
     }
 
@@ -153,7 +158,8 @@ impl CalmTests {
     ) -> Option<&'static str> {
         let has_names = self.names_all && TestId::of_case(case) != Some(TestId::COMMAND);
         let mut needed = case.mode.tests.iter().flatten().filter(|_| shrunk.is_some() && self.names_all);
-        let lacks_needed = needed.any(|name| !self.runs_test(name));
+        let lacks_needed =
+            needed.any(|name| !self.runs_test(name) && Some(TestId::of_name(name)) != TestId::of_case(case));
         match command_hash.filter(|_| command.is_none() && !has_names) {
             _ if lacks_needed || self.lacks_test_of(case) => {
                 Some("the command does not run its test; if that was renamed or removed, delete the case")

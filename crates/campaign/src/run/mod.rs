@@ -10,6 +10,7 @@ mod fewest_delays;
 mod fewest_tests;
 pub(crate) mod flaky;
 mod inputs;
+pub(crate) mod knobs;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
@@ -153,8 +154,10 @@ impl Runs<'_> {
 
     /// Runs a stored case and returns its current failure.
     pub(crate) fn today(&self, stored: &StoredCase) -> Option<Failure> {
+        let mut stored = stored.clone();
+        knobs::adapt(self.scenario.spec(), &mut stored.case);
         let outcome = unless_interrupted(|| self.resuming(&stored.case, || self.run(&stored.case)))?.ok()?;
-        Failure::of(self.scenario, stored, &outcome)
+        Failure::of(self.scenario, &stored, &outcome)
     }
 
     /// Runs a case for a debugger, which can stop at this event. Without a debugger, prints a command that starts one.

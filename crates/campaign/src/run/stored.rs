@@ -32,6 +32,8 @@ pub struct StoredCase {
     pub kept_message: Option<u64>,
     /// Whether its failure needs the fault that the sweep has added.
     pub swept_fault: SweptFault,
+    /// The route of the request that its only fault has disturbed, such as `POST /orders`. After an edit, a search looks for the failure there.
+    pub request: Option<String>,
     /// The size before and after shrinking; `None` for an unshrunk case.
     pub shrunk: Option<Shrunk>,
     /// The ids of the plan items that struck when the case was found.
@@ -40,7 +42,7 @@ pub struct StoredCase {
     pub reached: Vec<String>,
     /// A remark by a person.
     pub note: String,
-    /// The first 12 digits of the digest of a passing run that the user has accepted as a fix.
+    /// The first 12 digits of the digest of a passing run, after which a search has not found the failure.
     pub accepted_digest: Option<String>,
     /// The hash of the command that has found it, if it lacks the [command](Self::command) itself.
     pub command_hash: Option<u64>,
@@ -73,6 +75,7 @@ impl From<Case> for StoredCase {
             found: None,
             kept_message: None,
             swept_fault: SweptFault::Untested,
+            request: None,
             shrunk: None,
             fired,
             reached,
@@ -200,6 +203,8 @@ struct Document {
     #[serde(default, skip_serializing_if = "is_default")]
     swept_fault: SweptFault,
     #[serde(default, skip_serializing_if = "is_default")]
+    request: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     shrunk: Option<Shrunk>,
     #[serde(default, skip_serializing_if = "is_default")]
     fired: Vec<u32>,
@@ -228,7 +233,7 @@ impl From<Document> for StoredCase {
         (case.mode, case.learned) = (document.mode, document.learned);
         (case.unbounded, case.ignored_properties) = (document.unbounded, document.ignored_properties);
         let Document { expect, found, kept_message, swept_fault, shrunk, fired, reached, note, .. } = document;
-        let Document { command, accepted_digest, command_hash, files, .. } = document;
+        let Document { command, accepted_digest, command_hash, files, request, .. } = document;
         StoredCase {
             case,
             command,
@@ -239,6 +244,7 @@ impl From<Document> for StoredCase {
             found,
             kept_message,
             swept_fault,
+            request,
             shrunk,
             fired,
             reached,
@@ -259,6 +265,7 @@ impl From<StoredCase> for Document {
             found,
             kept_message,
             swept_fault,
+            request,
             shrunk,
             fired,
             reached,
@@ -288,6 +295,7 @@ impl From<StoredCase> for Document {
             found,
             kept_message,
             swept_fault,
+            request,
             shrunk,
             fired,
             reached,

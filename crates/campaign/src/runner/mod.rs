@@ -42,7 +42,7 @@ use crate::run::boots::{self, Boots};
 use crate::run::flaky::CalmTests;
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
-use crate::sweep::{RunObservations, Sweep, SweptPoint};
+use crate::sweep::{Focus, RunObservations, Sweep, SweptPoint};
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -87,6 +87,8 @@ pub(crate) struct Control<'a> {
     pub(crate) dense: Option<&'a Cues>,
     /// Whether variants strike the points of the seeds.
     pub(crate) sweeps: bool,
+    /// The fault to which that sweep is confined.
+    pub(crate) focus: Option<&'a Focus>,
     /// The points of the last campaign.
     pub(crate) swept_before: &'a [SweptPoint],
     /// A campaign with one job also uses the idle ones.
@@ -111,6 +113,7 @@ impl<'a> Control<'a> {
             ends_early: &|_, _| false,
             dense: None,
             sweeps: false,
+            focus: None,
             swept_before: &[],
             cores: None,
             seed_time: &|_| Duration::MAX,
@@ -162,7 +165,11 @@ impl Campaign {
         let Shard { first, of } = self.shard;
         let sweep =
             control.sweeps.then(|| Sweep::new(scenario, &self.expansion, (first, of), control.swept_before)).flatten();
-        let sweep = sweep.map(|sweep| if self.is_quick { sweep.into_quick() } else { sweep });
+        let sweep = sweep.map(|sweep| match control.focus {
+            Some(focus) => sweep.into_focused(focus),
+            None if self.is_quick => sweep.into_quick(),
+            None => sweep,
+        });
         let calm = sweep.as_ref().map(|sweep| self.calm_runs(scenario, sweep)).unwrap_or_default();
         let (sweeps, ended) = (sweep.is_some(), Condvar::new());
         let queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));

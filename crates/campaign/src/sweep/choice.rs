@@ -55,7 +55,11 @@ impl Sweep<'_> {
     pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
         // An abandoned seed does not count, and must not begin the round again.
         if self.has_suite && self.seeds == 0 && self.schedule.progress() == (0, 0) {
-            self.schedule = if self.is_quick { self.quick_schedule() } else { self.schedule_of_suite(base) };
+            self.schedule = match self.focus {
+                Some(focus) => self.focused_schedule(focus, base),
+                None if self.is_quick => self.quick_schedule(),
+                None => self.schedule_of_suite(base),
+            };
         }
         self.schedule.end_turn_of_seeds();
         let faults = self.plan_faults(base);
@@ -71,7 +75,11 @@ impl Sweep<'_> {
     }
 
     fn with_examinations_and_pairs(&mut self, faults: Vec<Variant>, leaks: usize) -> Vec<Variant> {
-        let mut runs = if self.is_quick { self.suspicions.first_runs() } else { self.suspicions.next_runs(leaks) };
+        let mut runs = match self.focus {
+            Some(focus) => self.suspicions.next_runs(if focus.seeks_leak { usize::MAX } else { 0 }),
+            None if self.is_quick => self.suspicions.first_runs(),
+            None => self.suspicions.next_runs(leaks),
+        };
         let pairs = self.overlaps.as_mut().map(|overlaps| overlaps.next_runs(faults.len(), runs.len()));
         runs.extend(pairs.into_iter().flatten());
         runs.extend(faults);
@@ -82,7 +90,7 @@ impl Sweep<'_> {
         let mut batch = VariantBatch { base, planned: Vec::new() };
         if self.is_quick {
             for aim in self.schedule.next_of_first_round(QUICK_BATCH) {
-                self.add_unlimited(aim, Sequel::None, &mut batch);
+                self.add_unlimited(aim, self.focus.map_or(Sequel::None, |focus| focus.sequel), &mut batch);
             }
             return batch.planned;
         }

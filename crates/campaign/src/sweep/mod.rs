@@ -14,6 +14,7 @@
 //! | `suspicions` | the runs that examine a disturbed operation |
 //! | `overlaps` | the runs that overlap two requests |
 //! | `quick` | the short round of `--quick` |
+//! | `focus` | the round that looks for the failure of one stored case |
 //! | `variant` | one run of the sweep, and what it tells |
 //! | `settings` | the values of small knobs, each of which gets a first round |
 //! | `budget` | the rule that divides the work |
@@ -21,6 +22,7 @@
 
 mod budget;
 mod choice;
+mod focus;
 mod keys;
 mod order;
 mod overlaps;
@@ -41,6 +43,7 @@ use sim::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Stri
 use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix};
 
 use self::budget::{CostEstimate, WorkBudget};
+pub(crate) use self::focus::Focus;
 use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
 use self::overlaps::Overlaps;
 use self::periodic::PeriodicRequests;
@@ -72,6 +75,8 @@ pub(crate) struct Sweep<'a> {
     has_suite: bool,
     /// Whether it ends after its [quick] round.
     is_quick: bool,
+    /// The only fault of that round, if it looks for the failure of a stored case.
+    focus: Option<&'a Focus>,
     /// Whether the scenario allows faults, but the quick round has found no write to disturb in any shard.
     pub(crate) lacks_writes: bool,
     /// The number of its shard, from 0 on, and that of all.
@@ -223,6 +228,7 @@ impl<'a> Sweep<'a> {
             spec,
             has_suite: has_suite(spec),
             is_quick: false,
+            focus: None,
             lacks_writes: false,
             shard,
             strikes,

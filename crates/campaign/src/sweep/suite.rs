@@ -14,7 +14,7 @@ use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
 
 impl InjectionPoint {
     /// Only the first calm run has further occurrences.
-    fn spread_of(&self, place: &PointOccurrence) -> &[Occurrence] {
+    pub(super) fn spread_of(&self, place: &PointOccurrence) -> &[Occurrence] {
         if place.setting.is_some_and(|setting| setting > 0) { &[] } else { &self.spread }
     }
 }
@@ -67,7 +67,7 @@ impl Sweep<'_> {
     }
 
     /// The same, with one place for each setting of the knobs.
-    fn places_of_settings(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
+    pub(super) fn places_of_settings(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
         BTreeMap::from_iter(
             self.candidates(strike).map(|candidate @ (key, _, place)| ((key, place.setting), candidate)),
         )
@@ -75,7 +75,7 @@ impl Sweep<'_> {
     }
 
     /// Returns the cheap variants of one strike at one point. Only some tests check a write, so it loses its response in many.
-    fn tries(
+    pub(super) fn tries(
         &self,
         strike: usize,
         (key, point, place): CandidateOccurrence<'_>,
@@ -157,7 +157,7 @@ impl Sweep<'_> {
     }
 
     /// Whether a strike is possible at another occurrence of a place's point.
-    fn admits(&self, strike: usize, place: &PointOccurrence, at: &Occurrence) -> bool {
+    pub(super) fn admits(&self, strike: usize, place: &PointOccurrence, at: &Occurrence) -> bool {
         place.open.contains(&strike) && place.base.admits(self.spec, at, &self.strikes[strike])
     }
 

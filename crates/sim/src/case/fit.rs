@@ -57,13 +57,6 @@ impl Spec {
     }
 }
 
-/// Whether a scenario refuses a case because a knob has no value, or one outside of its range.
-pub fn is_refused_for_a_knob(spec: &Spec, case: &Case) -> bool {
-    Knobs::of(spec)
-        .wrong_value(&case.knobs)
-        .is_some_and(|reason| spec.admit(case).err() == Some(CaseError::Misfit(reason)))
-}
-
 fn misfit(case: &Case, knobs: &Knobs<'_>) -> Option<String> {
     let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
     let misplaced = case.nodes.iter().find(|id| id.is_client()).or(clients.iter().find(|id| !id.is_client()));

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::super::{CommandResult, Context, Exit};
 use crate::cli::Error;
-use crate::corpus::migrate::{Migration, migrate};
+use crate::corpus::migrate::{Migration, Today, migrate};
 use crate::corpus::{self, CaseStatus};
 use crate::run::{Expect, Runs};
 use crate::scenario::Scenario;
@@ -32,38 +32,28 @@ impl Context<'_> {
             }
         };
         let migration = match scenario.for_command(stored.command.as_ref()) {
-            Ok(scenario) => {
-                migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored, corpus::has_older_format(path))
-            }
+            Ok(scenario) => migrate(Runs { scenario, watchdog: &self.watchdog }, &self.search(), path, stored),
             Err(error) => Migration::Unchanged(CaseStatus::Stale(error.to_string())),
         };
-        match migration {
-            Migration::Updated { stored, mut changes, fails } => {
-                let still = if fails && stored.expect == Expect::Pass { "; it still fails" } else { "" };
-                if fs::read_to_string(path).is_ok_and(|text| text == corpus::render(&stored)) {
-                    print_line!("{shown}: up to date{still}");
-                    return Ok(Exit::Clean);
-                }
-                corpus::write(path, &stored).map_err(|error| Error::about(&shown, error))?;
-                if changes.is_empty() {
-                    changes.push("updated the recorded results".into());
-                }
-                print_line!("{shown}: {}{still}", changes.join(", "));
-                Ok(Exit::Clean)
-            }
+        let (stored, mut changes, today) = match migration {
+            Migration::Updated { stored, changes, today } => (stored, changes, today),
             Migration::Unchanged(status) => {
-                let (reason, exit) = match status {
-                    CaseStatus::Stale(reason) => (reason, Exit::Corpus),
-                    CaseStatus::Failed(failure) => {
-                        (format!("it fails with {}", failure.finding.signature), Exit::Corpus)
-                    }
-                    CaseStatus::Undecided(reason) => (format!("undecided: {reason}"), Exit::Undecided),
-                    CaseStatus::Error(error) => (error.to_string(), Exit::of_error(&error)),
-                    CaseStatus::AsExpected { .. } => unreachable!("a case with the expected result was updated"),
-                };
+                let (reason, exit) = super::obstacle(status);
                 eprintln!("sim: UNCHANGED {shown}: {reason}");
-                Ok(exit)
+                return Ok(exit);
             }
+        };
+        if fs::read_to_string(path).is_ok_and(|text| text == corpus::render(&stored)) {
+            changes = vec!["up to date".into()];
+        } else {
+            corpus::write(path, &stored).map_err(|error| Error::about(&shown, error))?;
         }
+        let changes = if changes.is_empty() { "updated the recorded results".into() } else { changes.join(", ") };
+        match today {
+            Today::Fails if stored.expect == Expect::Pass => print_line!("{shown}: {changes}; it still fails"),
+            Today::Fails | Today::Passes => print_line!("{shown}: {changes}"),
+            Today::Fixed(tried) => print_line!("{shown}: {changes}; this case now passes: {tried}"),
+        }
+        Ok(Exit::Clean)
     }
 }

@@ -6,14 +6,13 @@ mod prune;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicBool;
 
 use sim::{Size, Time};
 
 use super::args::Ignored;
 use super::replay::ignoring;
 use super::{CommandResult, Context, Error, Exit};
-use crate::corpus::variations::{Variations, Varied, Verdict};
+use crate::corpus::search::{PassedCase, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::run::flaky::TestId;
@@ -105,22 +104,13 @@ impl Context<'_> {
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let phase = self.watchdog.progress().main_phase(format!("running {shown}"));
         let started = Stopwatch::start();
-        let (status, outcome) = corpus::judge(&runs, &stored);
+        let (status, outcome) = corpus::judge(&runs, &mut stored);
         drop(phase);
-        let (took, stop) = (started.elapsed(), &AtomicBool::new(false));
-        let vary = |outcome| Variations { runs, stored: &stored, outcome, took, seed_time: None, time: None, stop };
-        let verdict = outcome.as_ref().map_or(Verdict::Clean, |outcome| vary(outcome).search(path, &self.place));
-        let (status, varied) = verdict.with_status(status);
-        if let Some(Varied { failure, found, case }) = varied {
-            let file = case.unwrap_or_else(|error| {
-                let text = corpus::render(&failure.stored);
-                eprint!("sim: cannot write the variation: {error}; to replay it, save this as case.json\n{text}");
-                "case.json".into()
-            });
-            eprintln!("{}", FailureReport::of(&runs, &failure, Some(found), &self.replay_line(&file)));
-            return failure.class.into();
-        }
         match status {
+            CaseStatus::NoLongerFails => {
+                let (outcome, took) = (outcome.expect("the case has run"), started.elapsed());
+                self.check_passed(&PassedCase { runs, path: path.to_owned(), stored, outcome, took })
+            }
             CaseStatus::AsExpected { known } => {
                 print_line!("{shown}: {}", if known { "known failure" } else { "as expected" });
                 Exit::Clean
@@ -142,6 +132,20 @@ impl Context<'_> {
                 Exit::of_error(&error)
             }
         }
+    }
+
+    fn check_passed(&self, case: &PassedCase<'_>) -> Exit {
+        let shown = self.place.shown(&case.path).display();
+        match self.search().run(case) {
+            Verdict::NotFound(tried) => print_line!("{shown}: this case now passes: {tried}"),
+            Verdict::Found(again) if again.is_expected => print_line!("{}, as expected", again.origin()),
+            Verdict::Found(again) => return self.offer(&case.runs, &again),
+            Verdict::Undecided(reason) => {
+                eprintln!("sim: UNDECIDED {shown}: {reason}");
+                return Exit::Undecided;
+            }
+        }
+        Exit::Clean
     }
 
     /// Prints the failure, size and origin of all stored cases.
@@ -169,6 +173,17 @@ impl Context<'_> {
 
     fn unlisted(&self, directory: &str, error: io::Error) -> Error {
         Error::io(&self.place.corpus.join(directory), error)
+    }
+}
+
+/// Returns why a command leaves a case with this status as it is, and the result of that command.
+fn obstacle(status: CaseStatus) -> (String, Exit) {
+    match status {
+        CaseStatus::Stale(reason) => (reason, Exit::Corpus),
+        CaseStatus::Failed(failure) => (format!("it fails with {}", failure.finding.signature), failure.class.into()),
+        CaseStatus::Undecided(reason) => (format!("undecided: {reason}"), Exit::Undecided),
+        CaseStatus::Error(error) => (error.to_string(), Exit::of_error(&error)),
+        CaseStatus::AsExpected { .. } | CaseStatus::NoLongerFails => unreachable!("a case with a result was left out"),
     }
 }
 

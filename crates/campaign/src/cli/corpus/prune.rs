@@ -14,7 +14,7 @@ impl Context<'_> {
         for scenario in self.scenarios {
             let name = scenario.name();
             let runs = Runs { scenario, watchdog: &self.watchdog };
-            let decisions = decisions(&runs, &self.place).map_err(|error| self.unlisted(name, error))?;
+            let decisions = decisions(runs, &self.search()).map_err(|error| self.unlisted(name, error))?;
             for (path, decision) in decisions {
                 let shown = self.place.shown(&path).display();
                 match decision {
@@ -24,11 +24,16 @@ impl Context<'_> {
                         removed += 1;
                         print_line!("{shown}: removed, because {reason}");
                     }
-                    Decision::Review(reason) => {
-                        kept += 1;
+                    Decision::Review(status) => {
+                        let (reason, own) = super::obstacle(status);
                         eprintln!("sim: REVIEW {shown}: {reason}");
-                        exit = Exit::Corpus;
+                        (kept, exit) = (kept + 1, exit.and(own));
                     }
+                    Decision::Moved(_, again) if again.is_expected => {
+                        kept += 1;
+                        print_line!("{}; `corpus migrate` stores that run", again.origin());
+                    }
+                    Decision::Moved(runs, again) => (kept, exit) = (kept + 1, exit.and(self.offer(&runs, &again))),
                 }
             }
         }

@@ -42,7 +42,7 @@ use crate::workload::roles;
 /// The label of the facts that tell what the warm-up has learned.
 const LEARNED: &str = "page_learned";
 
-/// A stored case records this label. So it is stale if a later `setup` or `check` takes the machine of its traffic.
+/// A stored case records this label. So `--bisect` skips a commit in which a `setup` or `check` takes the machine of the traffic.
 const HAS_BEGUN: &str = "default_traffic";
 
 /// Counts the good answers during the faults.

@@ -17,6 +17,9 @@ pub struct Learned {
     /// The hash of the test that the case is about. No other test decides its verdict.
     #[serde(rename = "test_hash", skip_serializing_if = "is_default")]
     pub test: Option<u64>,
+    /// Whether the runner names that test only if it fails, as it does with a whole file or a fixture. Its absence then shows a fix.
+    #[serde(rename = "unlisted_test", skip_serializing_if = "is_default")]
+    pub is_test_unlisted: bool,
     /// The key of the incident at which the run ends.
     #[serde(rename = "incident_key", skip_serializing_if = "is_default")]
     pub incident: Option<u64>,

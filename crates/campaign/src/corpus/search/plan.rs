@@ -1,0 +1,100 @@
+//! The runs with which a search looks for the failure of each kind of case.
+//!
+//! All limits here are counts, so that a search has the same result on each machine.
+
+use sim::sweep::{Sweeps, is_variant};
+use sim::{Expansion, FaultKind, Spec, is_hosted};
+
+use crate::report::Report;
+use crate::run::StoredCase;
+use crate::run::flaky::TestId;
+use crate::runner::{Campaign, Control};
+use crate::scenario::Scenario;
+use crate::sweep::Focus;
+
+/// The most variations of a hosted program. They miss a race that shows in one run of 100 less often than once in 100 times.
+const HOSTED: Effort = Effort { runs_max: 500, events: 100_000 };
+
+/// An event of a state machine costs far less than one of a hosted program.
+const STATE_MACHINE: Effort = Effort { runs_max: 2_000, events: 500_000 };
+
+/// The variations, and the seeds, that even a long case gets.
+const RUNS_MIN: u64 = 8;
+
+/// The limits of one stage.
+#[derive(Clone, Copy)]
+pub(super) struct Effort {
+    runs_max: u64,
+    events: u64,
+}
+
+pub(super) struct Plan {
+    pub(super) variations: u64,
+    pub(super) new_runs: Option<NewRuns>,
+}
+
+/// The second stage of a search.
+pub(super) enum NewRuns {
+    /// Fresh seeds with only the kinds of fault that the case has.
+    Seeds { kinds: Vec<FaultKind>, effort: Effort, sweeps: bool },
+    /// The targeted fault of the case, at each point of its request.
+    Targeted(Focus),
+}
+
+impl Plan {
+    /// `events` is the length of the case's own run.
+    pub(super) fn of(spec: &Spec, stored: &StoredCase, events: u64) -> Plan {
+        let (case, effort) = (&stored.case, if is_hosted(spec) { HOSTED } else { STATE_MACHINE });
+        let variations = (effort.events / events.max(1)).clamp(RUNS_MIN, effort.runs_max);
+        let sweeps = is_variant(case) && Sweeps::of(spec) != Sweeps::Never;
+        let seeds = NewRuns::Seeds { kinds: case.fault_kinds(), effort, sweeps };
+        match Focus::of(spec, stored) {
+            // The run of the case has already tried each way to overlap its two requests.
+            _ if case.mode.overlap.is_some() => Plan { variations: 0, new_runs: None },
+            // Each variation draws new delays in the test, as a fresh seed would.
+            _ if TestId::of_case(case).is_some() => Plan { variations, new_runs: None },
+            // The timing does not matter to a single fault at a request. Only its place does.
+            Some(focus) => Plan { variations: 0, new_runs: Some(NewRuns::Targeted(focus)) },
+            None if case.mode.examination.is_some() => Plan { variations: 0, new_runs: Some(seeds) },
+            None => Plan { variations, new_runs: Some(seeds) },
+        }
+    }
+}
+
+impl NewRuns {
+    /// Runs them with the other settings of this campaign.
+    pub(super) fn run(&self, scenario: &Scenario, campaign: Campaign, control: Control<'_>) -> Report {
+        match self {
+            NewRuns::Seeds { kinds, sweeps, .. } => {
+                let without = FaultKind::ALL.into_iter().filter(|kind| !kinds.contains(kind)).collect();
+                let is_enough = |report: &Report| self.are_done_by(report) || (control.is_enough)(report);
+                let campaign = Campaign { seeds: None, expansion: Expansion { without }, ..campaign };
+                campaign.run_with(scenario, Control { sweeps: *sweeps, is_enough: &is_enough, ..control })
+            }
+            // A sweep has its first round before its first seed.
+            NewRuns::Targeted(focus) => Campaign { seeds: Some(1), ..campaign }
+                .run_with(scenario, Control { sweeps: true, focus: Some(focus), ..control }),
+        }
+    }
+
+    /// Whether a campaign has done at least as much. A stored case then adds no further runs to it.
+    pub(super) fn are_done_by(&self, report: &Report) -> bool {
+        match self {
+            // Each seed of a sweep brings many runs with targeted faults.
+            NewRuns::Seeds { sweeps: true, .. } => report.seeds >= RUNS_MIN && report.swept.is_some(),
+            NewRuns::Seeds { effort, .. } => {
+                report.seeds >= if report.events >= effort.events { RUNS_MIN } else { effort.runs_max }
+            }
+            NewRuns::Targeted(focus) => report.swept.as_ref().is_some_and(|swept| focus.is_covered_by(swept)),
+        }
+    }
+
+    /// Names their faults, to follow "a run with".
+    pub(super) fn faults(&self) -> String {
+        match self {
+            NewRuns::Seeds { .. } => "the same kinds of fault".to_owned(),
+            NewRuns::Targeted(Focus { request: Some(request), .. }) => format!("the same fault in `{request}`"),
+            NewRuns::Targeted(_) => "the same fault at another request".to_owned(),
+        }
+    }
+}
