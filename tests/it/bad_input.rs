@@ -92,7 +92,7 @@ fn invalid_environment_variable_is_refused_with_the_expected_format() {
 /// The name of an error in a case, the edit that causes it, and the message after the file name.
 type Flawed = (&'static str, fn(&mut Value), &'static str);
 
-const FLAWED: [Flawed; 11] = [
+const FLAWED: [Flawed; 10] = [
     ("long", |case| case["plan"]["heal"]["at_ns"] = json!(1_u64 << 63), ": plan.heal.at_ns: expected at most 3153"),
     ("endless", |case| case["plan"]["heal"]["at_ns"] = json!(u64::MAX), ": plan.heal.at_ns: expected at most 3153"),
     ("newer", |case| case["format"] = json!(3), ": format 3 is too new: expected at most 2"),
@@ -102,8 +102,7 @@ const FLAWED: [Flawed; 11] = [
         |case| case["plan"]["items"][0]["action"] = json!({"inject": "meteor"}),
         ": not a case: unknown variant `meteor`",
     ),
-    ("knob", |case| case["knobs"]["colour"] = json!(1), ": unknown knob `colour`"),
-    ("knob_missing", |case| drop(object(&mut case["knobs"]).remove("office_ms")), ": knob `office_ms` is missing"),
+    ("knob", |case| case["knobs"]["sim.colour"] = json!(1), ": unknown knob `sim.colour`"),
     ("node", |case| case["plan"]["items"][0]["target"] = json!({"node": "n9"}), "names n9, which is not in the case"),
     ("no_node", |case| case["nodes"] = json!([]), ": nodes: expected at least one"),
     ("expect", |case| case["expect"] = json!("fine"), ": not a case: `fine` is neither `pass` nor a signature"),
@@ -210,32 +209,25 @@ fn unusable_stored_case_gives_exit_code_6() {
 }
 
 #[test]
-fn case_with_another_run_than_before_is_stale() {
-    let desk = Desk::new("stale_case");
+fn case_that_can_run_is_not_stale() {
+    let desk = Desk::new("not_stale");
     let case = passing_case(&desk);
-    let fired = case["fired"][0].as_u64().expect("an item struck in this case");
-    let position = fired as usize - 1;
-    let too_late = changed(&case, |case| case["plan"]["items"][position]["when"] = json!({"at_ns": u64::MAX}));
-    let unknown = changed(&case, |case| case["reached"] = json!(["the_far_side"]));
-    let must_fail = changed(&case, |case| case["expect"] = json!("canary::election_safety"));
-    for (name, text, reason) in [
-        ("late", too_late, format!("item {fired} is no longer injected")),
-        ("label", unknown, "`the_far_side` is no longer reached".to_owned()),
-        ("signature", must_fail, "it no longer fails with canary::election_safety".to_owned()),
+    let position = case["fired"][0].as_u64().expect("an item struck in this case") as usize - 1;
+    for (name, text) in [
+        ("late", changed(&case, |case| case["plan"]["items"][position]["when"] = json!({"at_ns": u64::MAX}))),
+        ("label", changed(&case, |case| case["reached"] = json!(["the_far_side"]))),
+        ("removed_knob", changed(&case, |case| case["knobs"]["colour"] = json!(1))),
+        ("new_knob", changed(&case, |case| drop(object(&mut case["knobs"]).remove("office_ms")))),
     ] {
         let file = format!("sim-seeds/canary/{name}.json");
         desk.write(&file, &text);
-        let expected = format!("STALE {file}: {reason}");
-        for arguments in [&["fuzz", "canary", "--seeds", "1", "--base", "1"][..], &["corpus", "check"]] {
-            assert_bad_corpus(&desk.sim(arguments), &file, &expected);
+        let fuzz = ["fuzz", "canary", "--seeds", "1", "--base", "1"];
+        for arguments in [&fuzz[..], &["corpus", "check"], &["replay", &file]] {
+            let ended = desk.sim(arguments);
+            assert_eq!(ended.exit, Some(0), "{name}: {ended:?}");
         }
-        let replayed = desk.sim(&["replay", &file]);
-        assert_bad_corpus(&replayed, &file, &expected);
         std::fs::remove_file(desk.path.join(&file)).expect("the case exists");
     }
-    desk.write("sim-seeds/canary/same.json", &changed(&case, |_| ()));
-    let ended = desk.sim(&["corpus", "check"]);
-    assert_eq!((ended.exit, ended.stderr.as_str()), (Some(0), ""), "the unchanged case must not be stale: {ended:?}");
 }
 
 #[test]

@@ -182,7 +182,7 @@ fn list_shows_signature_size_and_origin_of_cases() {
 }
 
 #[test]
-fn migrate_updates_only_cases_with_an_unchanged_run() {
+fn migrate_updates_only_cases_with_their_own_failure() {
     let desk = Desk::new("migrate");
     let (file, case) = stored(&desk, &["--no-shrink"]);
     let mut old = case.clone();
@@ -190,7 +190,7 @@ fn migrate_updates_only_cases_with_an_unchanged_run() {
     old["knobs"]["colour"] = json!(3);
     old["fired"] = json!([case["fired"][0]]);
     desk.write(&file, &old.to_string());
-    assert_eq!(desk.sim(&["corpus", "check"]).exit, Some(6));
+    assert_eq!(desk.sim(&["corpus", "check"]).exit, Some(0));
 
     let migrated = desk.sim(&["corpus", "migrate"]);
     assert_eq!(migrated.exit, Some(0), "{migrated:?}");
@@ -201,17 +201,17 @@ fn migrate_updates_only_cases_with_an_unchanged_run() {
     assert_eq!(desk.sim(&["corpus", "migrate"]).stdout, format!("{file}: up to date\n"));
 
     let mut other = case.clone();
-    other["reached"] = json!(["the_far_side"]);
+    (other["expect"], other["found"]["signature"]) = (json!("pass"), json!("canary::another"));
     let text = other.to_string();
     desk.write(&file, &text);
     let left = desk.sim(&["corpus", "migrate"]);
-    assert_eq!(left.exit, Some(6), "{left:?}");
-    assert_eq!(left.stderr, format!("sim: UNCHANGED {file}: `the_far_side` is no longer reached\n"));
+    assert_eq!(left.exit, Some(1), "{left:?}");
+    assert_eq!(left.stderr, format!("sim: UNCHANGED {file}: it fails with canary::election_safety\n"));
     assert_eq!(desk.read(&file), text, "the case must stay unchanged");
 }
 
 #[test]
-fn prune_removes_only_similar_and_stale_cases() {
+fn prune_removes_only_similar_and_idle_cases() {
     let desk = Desk::new("prune");
     let (file, case) = stored(&desk, &[]);
     let variant = |name: &str, change: &dyn Fn(&mut Value)| {
@@ -231,7 +231,6 @@ fn prune_removes_only_similar_and_stale_cases() {
         case["plan"]["items"] = json!([]);
         case["expect"] = json!({"known": "canary::election_safety", "finding": "findings.md"});
     });
-    variant("old", &|case| drop(case["knobs"].as_object_mut().and_then(|knobs| knobs.remove("retry_ms"))));
     variant("newer", &|case| case["format"] = json!(1_000));
 
     let pruned = desk.sim(&["corpus", "prune"]);
@@ -241,19 +240,10 @@ fn prune_removes_only_similar_and_stale_cases() {
     let best = file.rsplit('/').next().expect("a name");
     let copy = format!("sim-seeds/canary/copy.json: removed, because {best} is similar and better");
     assert_eq!(lines[0], copy);
-    assert_eq!(
-        lines[1],
-        "sim-seeds/canary/gone.json: removed, because it no longer fails with canary::election_safety"
-    );
-    assert!(lines[2].starts_with("2 removed, 5 kept in "), "{}", lines[2]);
-    for (name, reason) in [
-        ("known", "it no longer fails with canary::election_safety; update findings.md first"),
-        ("newer", "format 1000 is too new: expected at most 2"),
-        ("old", "knob `retry_ms` is missing"),
-    ] {
-        let line = format!("sim: REVIEW sim-seeds/canary/{name}.json: {reason}");
-        assert!(pruned.stderr.contains(&line), "{name}: {}", pruned.stderr);
-    }
+    assert!(lines[1].starts_with("sim-seeds/canary/gone.json: removed, because it passes, and item "), "{}", lines[1]);
+    assert!(lines[2].starts_with("2 removed, 4 kept in "), "{}", lines[2]);
+    let review = "sim: REVIEW sim-seeds/canary/newer.json: format 1000 is too new: expected at most 2\n";
+    assert_eq!(pruned.stderr, review);
     let files = desk.files();
     assert!(!files.iter().any(|file| file.contains("/copy.") || file.contains("/gone.")), "files remain: {files:?}");
     assert!(files.contains(&file), "the best case must stay: {files:?}");
@@ -349,9 +339,8 @@ fn unrelated_changes_do_not_change_the_failure_of_a_case() {
         let found = Block::at_the_end_of(&desk.run("variants", &fuzz).stderr);
         let file = desk.cases().pop().expect("a case is stored");
 
-        let refused = desk.run("variants", &["now", "corpus", "check"]);
-        assert_eq!(refused.exit, Some(6), "{refused:?}");
-        assert!(refused.stderr.contains("knob `colour` is missing"), "{refused:?}");
+        let adapted = desk.run("variants", &["now", "corpus", "check"]);
+        assert!(adapted.exit == Some(0) && adapted.stderr.contains("added knob `colour`"), "{adapted:?}");
         let migrated = desk.run("variants", &["now", "corpus", "migrate"]);
         assert_eq!(migrated.exit, Some(0), "{migrated:?}");
         assert!(migrated.stdout.starts_with(&format!("{file}: added knob `colour` (")), "{migrated:?}");
@@ -367,6 +356,28 @@ fn unrelated_changes_do_not_change_the_failure_of_a_case() {
         ended.stdout.lines().any(|line| line.trim_start().starts_with("pause "))
     };
     assert_eq!((pauses("then"), pauses("now")), (false, true));
+}
+
+/// The crash of the stored case comes too early, as after an edit that has only changed the timing.
+#[test]
+fn moved_bug_fails_each_command_with_a_new_case() {
+    let desk = Desk::new("moved_bug");
+    desk.run("variants", &["theirs", "fuzz", "canary", "--seeds", "200", "--base", "1"]);
+    let (file, mut case) = (desk.cases().remove(0), only_case(&desk));
+    case["plan"]["items"][0]["when"] = json!({"at_ns": 1});
+    desk.write(&file, &case.to_string());
+    for line in [
+        format!("variants theirs replay {file}"),
+        "variants theirs corpus check".to_owned(),
+        "variants theirs fuzz canary --seeds 1 --base 1 -v".to_owned(),
+        "SIM_BASE=1 SIM_SEEDS=1 SIM_VERBOSE=1 variants check".to_owned(),
+        format!("SIM_CASE={file} variants check"),
+    ] {
+        let ended = desk.paste(&line);
+        assert!(ended.exit != Some(0) && ended.stderr.contains("fails in the same way"), "{line}: {ended:?}");
+        assert!(ended.stderr.contains(&file.replace("sim-seeds", "target/sim/cases").replace(".json", ".new.json")));
+    }
+    assert_eq!(desk.read(&file), case.to_string(), "only `corpus migrate` and `--save` rewrite a case");
 }
 
 /// Runs `fuzz canary`, and returns the stored case with its path.

@@ -14,7 +14,7 @@ use crate::PROGRAM;
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../released");
 
 /// The folder with the cases of each release. A table of the same name has their results.
-const CASES: [&str; 7] = [
+const CASES: [&str; 8] = [
     "cases",
     "42ff58bf/cases",
     "51900de0/cases",
@@ -22,6 +22,7 @@ const CASES: [&str; 7] = [
     "2b1b3309/cases",
     "605ddbae/cases",
     "ff8a4bd4/cases",
+    "4bed1c3e/cases",
 ];
 
 /// Its scenario is in the async tutorial, so the test of that tutorial runs it.
@@ -29,7 +30,7 @@ const TUTORIAL_CASE: &str = "votes.json";
 
 #[test]
 fn cases_run_without_a_migration_and_keep_their_exit_codes() {
-    assert_eq!(CASES.map(replay_all), [10, 8, 5, 4, 4, 4, 4]);
+    assert_eq!(CASES.map(replay_all), [10, 8, 5, 4, 4, 4, 4, 5]);
 }
 
 #[test]

@@ -511,9 +511,9 @@ pub enum Corpus {
     Check(Ignored),
     /// Print the failure, size and origin of all stored cases
     List,
-    /// Update stored cases to the current knobs, if they still test the same failure
+    /// Rewrite stored cases with the current knobs, and replace those whose bug has moved
     Migrate,
-    /// Remove copies of better cases, and stale cases that cannot be migrated
+    /// Remove copies of better cases, and fixed cases that no longer inject their faults
     Prune,
     /// Print the stored cases of other scenarios than these
     #[command(hide = true)]

@@ -169,9 +169,31 @@ fn finding_of_a_script_shrinks_and_a_pattern_can_accept_it() {
 }
 
 #[test]
-fn stored_case_passes_after_the_fix() {
-    let folder = clerk(SUITE, "careless", "swallow");
+fn stored_case_fails_while_its_write_moves_and_passes_after_the_fix() {
+    let folder = clerk(SUITE, "careless", "join swallow");
     let ended = folder.run(&format!("{FUZZ} --seeds 1"));
     let replay = ended.shows(1, "api1 lost a write").after("replay:");
-    folder.run(&format!("sed -i s/careless/careful/ s.toml; {replay}")).shows(0, "this case now passes");
+
+    let moved = folder.run(&format!("sed -i s/members/persons/ clerk; {replay}"));
+    moved.shows(1, "a new run with the same fault in `POST /swallow` fails in the same way");
+    folder.run(moved.after("replay:")).shows(1, "`POST /persons` never took effect");
+
+    let fixed = folder.run(&format!("sed -i s/careless/careful/ s.toml; {replay}"));
+    fixed.shows(0, "new runs with the same fault in `POST /swallow`").shows(0, "this case now passes");
+}
+
+#[test]
+fn quick_round_is_the_search_for_a_fixed_write() {
+    let (folder, quick) = (clerk(SUITE, "careless", "swallow"), "squall fuzz s.toml --quick --base 1 --jobs 1");
+    folder.run(quick).shows(1, "api1 lost a write");
+    let fixed = folder.run(&format!("sed -i s/careless/careful/ s.toml; sed -i s/members/persons/ clerk; {quick}"));
+    fixed.shows(0, "this case now passes: its failure did not appear in the runs of this campaign");
+}
+
+#[test]
+fn case_of_a_fixed_write_passes_beside_the_same_mistake_in_another_request() {
+    let folder = clerk(SUITE, "careless", "twiceb twicea");
+    folder.run("squall fuzz s.toml --quick --base 1 --jobs 1").shows(1, "repeated a write in `POST /twice");
+    folder.run("sed -i 's/ twicea//' load.sh").shows(0, "");
+    folder.run("squall replay s.toml $(grep -l twicea sim-seeds/s/*.json)").shows(0, "this case now passes");
 }

@@ -24,6 +24,7 @@ fn a_released_report_opens_as_the_previous_one() {
         "605ddbae/suite",
         "ff8a4bd4/flaky",
         "ff8a4bd4/writes",
+        "4bed1c3e/accepted",
     ] {
         let report = fs::read(format!("{RELEASED}/{scenario}/report.json"));
         folder.write("old.json", report.expect("a file of the repository"));

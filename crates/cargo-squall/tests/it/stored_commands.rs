@@ -95,6 +95,15 @@ fn renamed_test_is_noticed_even_if_the_runner_names_only_failures() {
 }
 
 #[test]
+fn failure_with_a_name_that_no_passing_run_has_passes_after_its_fix() {
+    let folder = with_flaky_test();
+    folder.write("tests.sh", TESTS.replace("echo \"ok 2 - is_quick\" && ", "").replace("is_quick", "tear_down"));
+    folder.run(&format!("{TEST} --seeds 20 -- sh tests.sh")).shows(1, "test `tear_down` failed");
+    folder.write("tests.sh", "echo 'ok 1 - works'");
+    folder.run("squall corpus check").shows(0, "this case now passes");
+}
+
+#[test]
 fn older_case_takes_the_command_of_the_line_until_it_is_migrated() {
     let folder = with_stored_case();
     forget_command(&folder);

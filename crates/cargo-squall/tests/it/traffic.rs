@@ -121,12 +121,3 @@ networks: { inner: { internal: true } }";
         assert_eq!(ended.text.lines().count(), 1, "{}", ended.text);
     }
 }
-
-#[test]
-fn case_is_stale_if_a_check_takes_the_machine_of_its_traffic() {
-    let (folder, services) = (with_guest(), "web: { <<: *site, command: [exec /site 80 404] }");
-    write(&folder, services, "");
-    squall(&folder, &format!("{RESTART} --save case.json")).shows(0, "all properties hold");
-    write(&folder, services, "check: { command: [sh, -c, exit] }");
-    squall(&folder, "replay case.json").shows(6, "`default_traffic` is no longer reached");
-}

@@ -3,6 +3,7 @@
 use crate::folder::Folder;
 
 const CHECK: &str = "squall corpus check s.toml";
+const REPLAY: &str = "squall replay s.toml sim-seeds/s/*.json";
 
 fn with_stored_race() -> Folder {
     let folder =
@@ -20,7 +21,7 @@ fn build(folder: &Folder, edit: u32, is_fixed: bool) {
 fn hide_race(folder: &Folder) {
     let passes = |edit: &u32| {
         build(folder, *edit, false);
-        folder.run("squall replay s.toml sim-seeds/s/*.json").code == Some(0)
+        folder.run("squall replay s.toml sim-seeds/s/*.json --bisect").code == Some(0)
     };
     (1..12).find(passes).expect("an edit shifts the race");
 }
@@ -33,38 +34,25 @@ fn race_that_passes_by_chance_fails_in_a_variation_that_replays() {
     let mut campaigns = (1..50).map(|base| format!("squall fuzz s.toml --seeds 1 --no-shrink --base {base}"));
     let passes_alone =
         |fuzz: &String| folder.run(&format!("rm -rf empty; export SIM_DIR=empty; {fuzz}")).code == Some(0);
-    for command in [CHECK, &campaigns.find(passes_alone).expect("a seed misses the race")] {
+    for command in [REPLAY, CHECK, &campaigns.find(passes_alone).expect("a seed misses the race")] {
         let ended = folder.run(command);
-        ended.shows(1, "fails with the same property");
+        ended.shows(1, "fails in the same way");
         folder.run(ended.after("replay:")).shows(1, ended.after("sim: FAILED"));
     }
     assert_eq!(folder.run("ls sim-seeds/s/*.json").text.lines().count(), 1);
 
-    // The user can call it fixed, until an edit changes its run.
-    folder.run("squall replay s.toml sim-seeds/s/*.json --save sim-seeds/s/*.json").shows(0, "");
-    folder.run(CHECK).shows(0, "as expected");
-    folder.run(&format!("echo >> tickets; {CHECK}")).shows(0, "as expected");
-    build(&folder, 13, false);
-    folder.run(CHECK).shows(1, "SIGABRT");
+    // Saving the passing run must not hide the bug either.
+    folder.run(&format!("{REPLAY} --save sim-seeds/s/*.json")).shows(1, "fails in the same way");
+    folder.run(&format!("{REPLAY} --bisect")).shows(1, "");
 }
 
 #[test]
-fn migration_finds_the_race_of_an_old_case_again_or_keeps_its_file() {
+fn migration_replaces_the_case_of_a_moved_race() {
     let (folder, migrate) = (with_stored_race(), "squall corpus migrate s.toml");
-    let age = r#"sed -i 's/"format": 2/"format": 1/' sim-seeds/s/*.json; cp sim-seeds/s/*.json old.json"#;
     hide_race(&folder);
-    folder.run(age).shows(0, "");
-    folder.run(migrate).shows(0, "found sim::panic again in a variation");
-    folder.run("squall replay s.toml sim-seeds/s/*.json").shows(1, "SIGABRT");
+    folder.run(migrate).shows(0, "found sim::panic again in variation ");
+    folder.run(&format!("{REPLAY} --bisect")).shows(1, "");
     folder.run(migrate).shows(0, "up to date; it still fails");
-
-    build(&folder, 0, true);
-
-    folder.run("cp old.json sim-seeds/s/*.json").shows(0, "");
-    folder.run(migrate).shows(6, "no other run has shown its failure");
-    folder.run("cmp old.json sim-seeds/s/*.json").shows(0, "");
-    folder.run("squall replay s.toml sim-seeds/s/*.json --save sim-seeds/s/*.json").shows(0, "");
-    folder.run(migrate).shows(0, "sim-seeds/s/");
 }
 
 #[test]
@@ -72,29 +60,29 @@ fn variation_with_another_failure_does_not_count() {
     let folder = with_stored_race();
     folder.run("sed -i 's/sim::panic/s::output/' sim-seeds/s/*.json").shows(0, "");
     hide_race(&folder);
-    folder.run(CHECK).shows(0, "as expected");
+    folder.run(CHECK).shows(0, "this case now passes").shows(0, "failed in another way");
 }
 
 #[test]
 fn known_case_excuses_a_variation() {
     let folder = with_stored_race();
     hide_race(&folder);
-    folder.run(CHECK).shows(1, "fails with the same property");
+    folder.run(CHECK).shows(1, "fails in the same way");
     let known = r#"s/"expect": "pass"/"expect": {"known": "sim::panic", "finding": "race.md"}/"#;
-    folder.run(&format!("sed '{known}' target/sim/cases/s/*.variation.json > sim-seeds/s/known.json")).shows(0, "");
+    folder.run(&format!("sed '{known}' target/sim/cases/s/*.new.json > sim-seeds/s/known.json")).shows(0, "");
     folder.run(CHECK).shows(0, "known failure").shows(0, "as expected");
 }
 
 #[test]
-fn fixed_race_passes_and_its_variations_run_once_and_end_with_the_time() {
+fn fixed_race_passes_and_its_search_runs_once_and_ends_with_the_time() {
     let folder = with_stored_race();
     build(&folder, 0, true);
     let is_cut_short = || {
         let ended = folder.run("squall fuzz s.toml --base 1 --time 1ms");
-        ended.shows(0, "PASS").text.contains("variations have run within --time")
+        ended.shows(0, "PASS").text.contains("the search was cut short")
     };
     assert!(is_cut_short());
-    assert_eq!(folder.run(CHECK).shows(0, "as expected").text.matches("other versions").count(), 1);
+    assert_eq!(folder.run(CHECK).shows(0, "this case now passes").text.matches("other versions").count(), 1);
     assert!(!is_cut_short());
     build(&folder, 1, true);
     assert!(is_cut_short());

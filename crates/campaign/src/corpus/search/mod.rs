@@ -15,6 +15,8 @@
 mod plan;
 mod record;
 mod sought;
+#[cfg(test)]
+mod tests;
 mod tried;
 mod variations;
 
