@@ -87,7 +87,7 @@ fn goal_is_missed_only_after_enough_seeds() {
         assert_eq!(line.split_whitespace().collect::<Vec<_>>(), ["0", "-", "150", never]);
         assert!(line_of(&ended, "  nowhere ").ends_with("  exempt: the scenario cannot reach it"), "{}", ended.stdout);
     }
-    assert_eq!(fuzz(&desk, "goals", 150, "").exit, Some(0), "only --deny-miss changes the exit code");
+    assert_eq!(fuzz(&desk, "goals", 150, "").exit, Some(4), "a declared goal needs no --deny-miss");
 }
 
 #[test]

@@ -70,10 +70,9 @@ fn failure_keeps_its_exit_code_on_a_full_disk() {
 
 #[test]
 fn green_campaign_shows_each_warning() {
-    let ended = Desk::new("summary/warnings").paste("shams fuzz goals exempt torn strict --seeds 150 --base 1");
+    let ended = Desk::new("summary/warnings").paste("shams fuzz exempt torn strict --seeds 150 --base 1");
     assert!(ended.exit == Some(0) && line_count(&ended) <= 40, "{ended:?}");
     for warning in [
-        "missed_goal in goals: goal `never` was missed after 150 or more seeds; ",
         "outdated_exemption in exempt: goal `served` was reached ",
         "beyond_help in torn: ",
         "unrecoverable in torn: ",
@@ -101,7 +100,7 @@ fn shard_leaves_the_warnings_to_the_merge() {
     let desk = Desk::new("summary/shard");
     let shard = desk.paste("shams fuzz goals --seeds 300 --base 1 --shard 1/2 --json 1.json");
     assert!(shard.exit == Some(0) && !shard.stdout.contains("warning"), "{shard:?}");
-    assert!(desk.paste("shams merge 1.json").stdout.contains("warning: missed_goal in goals: "));
+    assert!(desk.paste("shams merge 1.json").stdout.contains("goal `never` was missed"));
 }
 
 #[test]

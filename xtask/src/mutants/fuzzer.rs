@@ -100,8 +100,8 @@ impl<'a> Fuzzer<'a> {
         let output = self.command(scenario, base, limit, &cases).output();
         let output = output.map_err(|error| Halt::Trouble(format!("{}: {error}", self.program.display())))?;
         match output.status.code() {
-            // Clean, safety, liveness, divergence, undecided.
-            Some(0..=3 | 5) => {}
+            // Clean, safety, liveness, divergence, a gap such as a goal that the mutant misses, undecided.
+            Some(0..=5) => {}
             Some(130) => return Err(Halt::Interrupted),
             code => {
                 let line = format!("`fuzz {scenario}` ended with {}: {}", output.status, last_line(&output));

@@ -153,6 +153,11 @@ impl Context<'_> {
 
 /// `always_fails` stands for the tests that fail today, and not for those that break later.
 fn names_of(gap: &str, scenario: &Scenario) -> Result<Vec<String>, Error> {
+    let (check, subject) = Warning::parts_of(gap);
+    if check == HealthCheck::MissedGoal.name() && !scenario.expected.goals.iter().any(|it| Some(it.label) == subject) {
+        let expected = Expected::new("a goal of the scenario, as in `missed_goal: output:elected`").received(gap);
+        return Err(Error::about("--gap", expected));
+    }
     let calm = scenario.constant::<CalmTests>();
     let all = calm.iter().flat_map(|calm| Warning::possible_for(calm)).map(|it| (it.check.name(), it.name()));
     let names = Vec::from_iter(all.filter(|(kind, name)| gap == *kind || gap == name).map(|(_, name)| name));

@@ -53,13 +53,16 @@ fn is_gone(stored: &StoredResult, report: &Report) -> bool {
 
 /// Whether the campaign has run enough to show the gap with this name.
 fn would_show(scenario: &Scenario, report: &Report, name: &str) -> bool {
-    match Warning::parts_of(name).1 {
+    match Warning::parts_of(name) {
         _ if report.seeds == 0 || report.unaccepted().next().is_some() => false,
+        (check, Some(label)) if check == HealthCheck::MissedGoal.name() => {
+            report.goals().any(|goal| goal.hits > 0 && goal.sought.to_string() == label)
+        }
         // Another command has other tests.
-        Some(subject) => {
+        (_, Some(subject)) => {
             scenario.constant::<CalmTests>().is_some_and(|calm| calm.runs_test(subject) || calm.command == subject)
         }
-        None if name == HealthCheck::WritesNotJudged.name() => report.incidents.routes.writes().judged > 0,
-        None => report.seeds >= HEALTH_SEEDS || HealthCheck::of_totals().all(|check| check.name() != name),
+        _ if name == HealthCheck::WritesNotJudged.name() => report.incidents.routes.writes().judged > 0,
+        _ => report.seeds >= HEALTH_SEEDS || HealthCheck::of_totals().all(|check| check.name() != name),
     }
 }

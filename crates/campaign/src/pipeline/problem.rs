@@ -87,6 +87,7 @@ impl Pipeline<'_> {
                         || goal.state == GoalState::ExemptHit
                         || self.campaign.seeds.is_none_or(|planned| planned >= goal.needs_seeds)
                 };
+                denied.retain(|it| it.goal.is_none());
                 denied.extend(warnings.iter().find(|it| it.goal.as_ref().is_some_and(is_due)));
             }
             Rules::Command { deny_miss: true } => {

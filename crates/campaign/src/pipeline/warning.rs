@@ -20,7 +20,7 @@ impl Warning {
             return Warning::of_tests(&calm, report);
         }
         let seeds = report.seeds;
-        let mut all: Vec<Warning> = report.misses().map(|goal| Warning::of_goal(goal, report)).collect();
+        let mut all: Vec<Warning> = report.misses().map(|goal| Warning::of_goal(goal, scenario, report)).collect();
         // It explains missing answers, and a test shows only the first reason.
         let seen = "no connection or datagram of a client got through to a node";
         all.extend(report.lacks_contact().then(|| Warning::new(HealthCheck::NoContact, seen)));
@@ -89,10 +89,17 @@ impl Warning {
         .map(|(check, seen)| Warning { subject: Some(calm.command.clone()), ..Warning::new(check, seen) })
     }
 
-    fn of_goal(goal: &GoalTotal, report: &Report) -> Warning {
-        let check =
-            if goal.state == GoalState::Missed { HealthCheck::MissedGoal } else { HealthCheck::OutdatedExemption };
-        Warning { goal: Some(goal.clone()), ..Warning::new(check, report.describe(goal)) }
+    /// The user takes a declared goal as tested. An undeclared one, such as an assertion of a library, may be out of the test's reach.
+    fn of_goal(goal: &GoalTotal, scenario: &Scenario, report: &Report) -> Warning {
+        let (label, is_missed) = (goal.sought.to_string(), goal.state == GoalState::Missed);
+        let check = if is_missed { HealthCheck::MissedGoal } else { HealthCheck::OutdatedExemption };
+        let is_declared = scenario.expected.goals.iter().any(|declared| declared.label == label);
+        Warning {
+            is_gap: is_missed && is_declared && !report.health_data.is_narrowed,
+            subject: Some(label),
+            goal: Some(goal.clone()),
+            ..Warning::new(check, report.describe(goal))
+        }
     }
 
     /// Returns the gaps that a campaign of these tests can have.

@@ -206,7 +206,8 @@ impl GoalState {
         }
     }
 
-    /// Whether this state fails `check()` and `fuzz --deny-miss`, for the goals that [count](crate::Report::misses).
+    /// Whether this state fails `check()` and `fuzz --deny-miss`, for the goals that [count](crate::Report::misses). A declared
+    /// goal that is missed fails each campaign.
     pub const fn is_miss(self) -> bool {
         match self {
             GoalState::Missed | GoalState::ExemptHit => true,

@@ -34,6 +34,8 @@ pub(crate) struct HealthData {
     kinds: Vec<FaultKind>,
     /// Whether the user has left any kind of fault on.
     pub(crate) has_faults: bool,
+    /// Whether the command has left out kinds of fault, which a goal of the scenario may need.
+    pub(crate) is_narrowed: bool,
     gap_of_faults: Option<Warning>,
     clients_max: u16,
     processes_max: u16,
@@ -44,12 +46,13 @@ impl HealthData {
     pub(crate) fn new(scenario: &Scenario, expansion: &Expansion, allowed: &[HealthCheck]) -> HealthData {
         let spec = scenario.spec();
         let kinds = spec.fault_kinds(expansion);
-        let is_scripted = spec.is_scripted;
+        let (is_scripted, is_narrowed) = (spec.is_scripted, !expansion.without.is_empty());
         HealthData {
             signs: Signs::default(),
             ignored: Ignored::default(),
             is_scripted,
-            gap_of_faults: gaps::of_faults(spec, &kinds, !expansion.without.is_empty() || prescribes_faults(spec)),
+            is_narrowed,
+            gap_of_faults: gaps::of_faults(spec, &kinds, is_narrowed || prescribes_faults(spec)),
             kinds,
             has_faults: FaultKind::ALL
                 .into_iter()

@@ -16,7 +16,7 @@ pub struct Warning {
     pub seen: String,
     /// Whether the campaign has left untested what the user takes as tested, so that it must not pass.
     pub is_gap: bool,
-    /// The test or the command that it is about.
+    /// The test, the command or the goal that it is about.
     pub(crate) subject: Option<String>,
     /// The coverage goal that it is about.
     pub(crate) goal: Option<GoalTotal>,
@@ -27,7 +27,7 @@ impl Warning {
         Warning { check, seen: seen.into(), is_gap: check.is_gap(), subject: None, goal: None }
     }
 
-    /// Returns the name by which the user accepts it. Each test and each command has its own, so that the next broken one is news.
+    /// Returns the name by which the user accepts it. Each test, command and goal has its own, so that the next broken one is news.
     pub(crate) fn name(&self) -> String {
         match &self.subject {
             Some(subject) => masked(&format!("{}: {subject}", self.check)),
@@ -35,7 +35,7 @@ impl Warning {
         }
     }
 
-    /// Returns the name of the check in an accepted [name](Self::name), and its test or command.
+    /// Returns the name of the check in an accepted [name](Self::name), and its subject.
     pub(crate) fn parts_of(name: &str) -> (&str, Option<&str>) {
         name.split_once(": ").map_or((name, None), |(check, subject)| (check, Some(subject)))
     }

@@ -139,8 +139,8 @@ health_checks! {
     /// The scenario fails on some kinds of incident, and the campaign did not look for them.
     CheckNotStarted = "check_not_started", Other, Gap,
         "only the sweep finds these incidents, so leave it on";
-    /// No seed reached a coverage goal.
-    MissedGoal = "missed_goal", Other, Notice,
+    /// No seed reached a coverage goal. It is a gap only if the scenario declares that goal.
+    MissedGoal = "missed_goal", Other, Gap,
         "make it more likely, or mark it as rare";
     /// A seed reached an exempt goal.
     OutdatedExemption = "outdated_exemption", Other, Notice,

@@ -53,10 +53,20 @@ fn action_that_never_succeeds_and_role_that_no_line_gives_are_missed_goals() {
     let actions = "actions = { good.command = ['true'], bad.command = ['sh', '-c', 'echo no; exit 3'] }";
     let folder =
         Folder::with(format!("{CALM}\n{actions}\n[nodes.db]\ncommand = ['sleep', 9999]\nroles.leader = 'leads'"));
-    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 50 --verbose --deny-miss");
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 50 --verbose");
     for (goal, state) in [("action:good", "hit"), ("action:bad", "missed"), ("role:leader", "missed")] {
         assert!(ended.shows(4, "").after(goal).to_lowercase().contains(state), "{}", ended.text);
     }
+    ended.shows(4, "accept s.toml '--gap=missed_goal: action:bad' '--gap=missed_goal: role:leader' --reason");
+    let fuzz = |options: &str| folder.run(&format!("squall fuzz s.toml --base 1 --seeds 50 {options}"));
+    let accept = |gap: &str| folder.run(&format!("squall accept s.toml --gap '{gap}' --reason later"));
+    fuzz("--without crash").shows(0, "warning: missed_goal");
+    accept("missed_goal").shows(64, "expected a goal of the scenario");
+    accept("missed_goal: action:bad").shows(0, "accepted");
+    assert!(!fuzz("").shows(4, "goal `role:leader` was missed").text.contains("goal `action:bad` was missed"));
+    accept("missed_goal: role:leader").shows(0, "accepted");
+    accept("missed_goal: action:good").shows(0, "accepted");
+    fuzz("").shows(0, "no longer has the accepted gap `missed_goal: action:good`");
     folder
         .run("squall run s.toml")
         .shows(4, "db1 > no")

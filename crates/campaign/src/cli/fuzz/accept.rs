@@ -19,7 +19,9 @@ impl Fuzzed<'_> {
         let failures = self.findings.failures().filter(is_own).filter(|_| is_hosted(scenario.spec()) && !self.is_shard);
         let cases = Vec::from_iter(failures.filter_map(HandledFailure::path));
         let gap = |problem: &Problem| match &problem.cause {
-            Cause::Untested { warning, .. } if warning.is_gap => Some(warning.check.name()),
+            Cause::Untested { warning, .. } if warning.is_gap => {
+                Some(if warning.goal.is_some() { warning.name() } else { warning.check.name().to_owned() })
+            }
             _ => None,
         };
         let problems = self.findings.problems.iter().filter(|it| it.scenario == scenario.name());
