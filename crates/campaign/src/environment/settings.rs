@@ -29,7 +29,7 @@ pub(crate) struct Settings {
     /// `SIM_SHRINK`: the time for shrinking a failure. Without it, the case of a stored failure stays as it is. The value 0 turns
     /// shrinking off.
     pub(crate) shrink: Option<Duration>,
-    /// `SIM_BASE`: the source of the fresh seeds; random by default.
+    /// `SIM_BASE`: the source of the fresh seeds. By default it is random, but the same in all tries of one run of nextest.
     pub(crate) base: Option<Base>,
     /// `SIM_PERSIST`: whether new cases are stored in the corpus. The default is no if `CI` is set, and yes otherwise.
     pub(crate) persist: bool,
@@ -104,7 +104,7 @@ impl Settings {
             seeds: variables.parsed("SIM_SEEDS", count)?,
             jobs: variables.parsed("SIM_JOBS", count)?,
             shrink: variables.parsed("SIM_SHRINK", seconds)?,
-            base: variables.parsed("SIM_BASE", Base::parse)?,
+            base: variables.parsed("SIM_BASE", Base::parse)?.or_else(|| variables.base_of_nextest()),
             persist: variables.parsed("SIM_PERSIST", switch)?.unwrap_or_else(|| variables.path("CI").is_none()),
             dir: variables.path("SIM_DIR"),
             break_at: variables.parsed("SIM_BREAK", count)?,
@@ -131,6 +131,12 @@ impl Settings {
 impl Variables<'_> {
     fn path(&self, name: &str) -> Option<PathBuf> {
         self.0(name).filter(|value| !value.is_empty()).map(PathBuf::from)
+    }
+
+    /// Under `CI`, no stored case repeats a failure. So a retry with other seeds would pass, and nextest would report success.
+    fn base_of_nextest(&self) -> Option<Base> {
+        let (run, iteration) = (self.path("NEXTEST_RUN_ID")?, self.path("NEXTEST_STRESS_CURRENT"));
+        Some(Base::new(sim::content_hash(&(run, iteration))))
     }
 
     fn parsed<T>(
@@ -196,6 +202,16 @@ mod tests {
         assert!(!read(&[("CI", "true")]).unwrap().persist);
         assert!(read(&[("CI", "true"), ("SIM_PERSIST", "1")]).unwrap().persist);
         assert!(!read(&[("SIM_PERSIST", "0")]).unwrap().persist);
+    }
+
+    #[test]
+    fn a_retry_of_nextest_has_the_seeds_of_the_first_try() {
+        let base = |run, other| read(&[("NEXTEST_RUN_ID", run), other]).unwrap().base.expect("nextest gives a base");
+        let first = base("0f3c", ("NEXTEST_ATTEMPT", "1"));
+        assert_eq!(base("0f3c", ("NEXTEST_ATTEMPT", "2")), first);
+        assert_ne!(base("91ab", ("NEXTEST_ATTEMPT", "1")), first);
+        assert_ne!(base("0f3c", ("NEXTEST_STRESS_CURRENT", "1")), base("0f3c", ("NEXTEST_STRESS_CURRENT", "2")));
+        assert_eq!(base("0f3c", ("SIM_BASE", "7")), Base::new(7));
     }
 
     #[test]
