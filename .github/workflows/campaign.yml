@@ -107,3 +107,4 @@ jobs:
         if: failure()
         run: |
           echo "To replay, first run this in your checkout: \`d=\$(mktemp -d) && gh run download $GITHUB_RUN_ID --name report --dir \$d && cp -R \$d/. sim-campaign\`" >> "$GITHUB_STEP_SUMMARY"
+# Checksum 660ff63e0fdca71b: `campaign` replaces this file only while it has no edits.

@@ -36,9 +36,6 @@ const KUBERNETES: &[Template] = &[
 ];
 const WORKFLOW: Template = (".github/workflows/campaign.yml", include_str!("../../jobs/github/campaign.yml"));
 
-/// A part of the workflow's first line.
-const WORKFLOW_MARK: &str = "campaign github` wrote this file";
-
 /// The step of the workflow that installs `cargo squall`.
 const INSTALL: &str = include_str!("../../jobs/github/install.yml");
 
@@ -57,9 +54,8 @@ impl Context<'_> {
         let (directory, shown) = (self.program.path(&jobs.dir), shell_quoted(&jobs.dir));
         let (own, next): (&[Template], String) = match jobs.engine {
             Engine::Github => {
-                let text = fs::read_to_string(self.place.root.join(WORKFLOW.0));
-                if text.is_ok_and(|text| !text.contains(WORKFLOW_MARK)) {
-                    return Err(BundleError::ForeignWorkflow(WORKFLOW.0).into());
+                if has_edits(&self.place.root.join(WORKFLOW.0)) {
+                    return Err(BundleError::Edited(WORKFLOW.0.into()).into());
                 }
                 self.write_template(&self.place.root, WORKFLOW, jobs)?;
                 print_line!("wrote {}: commit it, and it runs each night", WORKFLOW.0);
@@ -87,6 +83,9 @@ impl Context<'_> {
         if real(&self.place.corpus).zip(real(&directory)).is_some_and(|(corpus, bundle)| corpus.starts_with(bundle)) {
             return Err(BundleError::HasCorpus(jobs.dir.clone()).into());
         }
+        if let Some((name, _)) = own.iter().find(|(name, _)| has_edits(&directory.join(name))) {
+            return Err(BundleError::Edited(jobs.dir.join(name)).into());
+        }
         SCRIPTS.iter().chain(own).try_for_each(|template| self.write_template(&directory, *template, jobs))?;
         self.copy_inputs(&directory).map_err(|error| Error::about(format!("--dir {shown}"), error))?;
         print_line!("wrote {shown}; to run the campaign:\n  {next}");
@@ -106,6 +105,9 @@ impl Context<'_> {
             .replace("@COVERAGE@", if jobs.coverage { " --coverage" } else { "" })
             .replace("@PROGRAM@", &self.program.start())
             .replace("@ARGUMENTS@", &shell_line(&jobs.definition.words()));
+        // The scripts belong to the program, and are replaced with it.
+        let is_script = SCRIPTS.iter().any(|(script, _)| *script == name);
+        let text = if is_script { text } else { with_checksum(&Vec::from_iter(text.lines())) };
         let path = directory.join(name);
         write(&path, &text).map_err(|error| Error::io(&path, error))
     }
@@ -159,6 +161,23 @@ fn check(Jobs { engine, definition, shards, dir, image, .. }: &Jobs, program: &s
     } else {
         Ok(())
     }
+}
+
+/// Appends the line by which [`has_edits`] recognises a job file. Git may change the line endings.
+fn with_checksum(lines: &[&str]) -> String {
+    let text = lines.join("\n");
+    format!(
+        "{text}\n# Checksum {:016x}: `campaign` replaces this file only while it has no edits.\n",
+        sim::content_hash(&text)
+    )
+}
+
+/// Whether a job file is not as `campaign` has written it. Users adapt these files to their machines, and git ignores a bundle.
+fn has_edits(path: &Path) -> bool {
+    let Ok(bytes) = fs::read(path) else { return false };
+    let text = String::from_utf8_lossy(&bytes);
+    let lines = Vec::from_iter(text.lines());
+    lines.split_last().is_some_and(|(_, above)| !with_checksum(above).lines().eq(text.lines()))
 }
 
 /// Writes a file, and makes it executable if it is a script.

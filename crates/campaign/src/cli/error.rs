@@ -92,8 +92,8 @@ pub(super) enum ChangeError {
 /// A place to which the jobs must not go.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum BundleError {
-    #[error("{0}: Squall has not written this workflow; rename it")]
-    ForeignWorkflow(&'static str),
+    #[error("{}: this would replace a file that may have your edits; move it away first", shell_quoted(.0))]
+    Edited(PathBuf),
     #[error("--dir: the workflow always uses {0}")]
     WorkflowElsewhere(&'static str),
     #[error("--dir {}: this would replace the stored cases; name another directory", shell_quoted(.0))]

@@ -44,6 +44,28 @@ fn two_shards_of_a_bundle_equal_one_process() {
 }
 
 #[test]
+fn campaign_replaces_its_job_files_unless_they_have_edits() {
+    let folder = Folder::with("nodes.db.command = ['sleep', 99]");
+    let write = |engine: &str, shards| {
+        folder.run(&format!("SIM_DIR=sim-seeds squall campaign s.toml {engine} --seeds 9 --shards {shards}"))
+    };
+    folder.write("Cargo.lock", "");
+    write("kubernetes --image sim:1", 2).shows(0, "wrote");
+    for (engine, file, edit) in [
+        ("github", ".github/workflows/campaign.yml", "s/ubuntu-latest/own-runner/"),
+        ("slurm", "sim-campaign/shards.sbatch", "2i #SBATCH --partition=own"),
+    ] {
+        write(engine, 2).shows(0, "wrote");
+        write(engine, 3).shows(0, "wrote");
+        folder.run(&format!("sed -i '{edit}' {file}; cp {file} edited")).shows(0, "");
+        write(engine, 4).shows(64, &format!("{file}: this would replace a file that may have your edits"));
+        folder.run(&format!("cmp {file} edited")).shows(0, "");
+    }
+    write("scripts", 3).shows(0, "wrote");
+    folder.run("cmp sim-campaign/shards.sbatch edited").shows(0, "");
+}
+
+#[test]
 fn a_bundle_has_its_scenario_whatever_the_name_of_its_folder() {
     let folder = Folder::with(service("set", "sound"));
     for name in ["github", "bundle.toml"] {
