@@ -10,7 +10,7 @@ use super::args::{BUNDLE, Engine, Jobs};
 use super::error::BundleError;
 use super::{CommandResult, Context, Error, Exit, shell_line, shell_quoted};
 use crate::corpus;
-use crate::environment::{Base, date};
+use crate::environment::{Base, date, file};
 use crate::expected::Expected;
 
 /// The name of a file, and its text with places such as `@SHARDS@`.
@@ -86,6 +86,8 @@ impl Context<'_> {
         if let Some((name, _)) = own.iter().find(|(name, _)| has_edits(&directory.join(name))) {
             return Err(BundleError::Edited(jobs.dir.join(name)).into());
         }
+        // A bundle has the variables and the mounts of its scenario, and often lies on a file system that many users share.
+        file::create_private_folder(&directory).map_err(|error| Error::io(&directory, error))?;
         SCRIPTS.iter().chain(own).try_for_each(|template| self.write_template(&directory, *template, jobs))?;
         self.copy_inputs(&directory).map_err(|error| Error::about(format!("--dir {shown}"), error))?;
         print_line!("wrote {shown}; to run the campaign:\n  {next}");

@@ -54,6 +54,18 @@ pub fn write(path: &Path, text: &str) -> io::Result<()> {
     })
 }
 
+/// Creates a folder that only its owner can enter, for copies of files that may be secret. An existing one keeps its mode.
+///
+/// # Errors
+/// Returns the error of the file system.
+pub fn create_private_folder(path: &Path) -> io::Result<()> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    let mut builder = fs::DirBuilder::new();
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.recursive(true).create(path)
+}
+
 /// Checks whether [`write()`] can create a file here, and removes the draft.
 ///
 /// # Errors

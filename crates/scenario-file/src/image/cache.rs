@@ -21,7 +21,8 @@ pub(super) fn entry(name: &str, create: impl FnOnce(&Path) -> io::Result<()>) ->
     if (nurseries::program_of_copy().is_some() && path.exists()) || is_intact(&path) {
         return Ok(path);
     }
-    let lock = fs::create_dir_all(&cache).and_then(|()| File::create(lock)).map_err(|error| {
+    // The layer of a service's mounts has copies of its secrets, and of files that only their owner may read.
+    let lock = campaign::file::create_private_folder(&cache).and_then(|()| File::create(lock)).map_err(|error| {
         io::Error::other(format!("the cache {cache:?}: {error}; set XDG_CACHE_HOME to another directory"))
     })?;
     lock.lock()?;
