@@ -93,7 +93,7 @@ fn export_keeps_folders_links_and_holes() {
     for line in [
         "/out/n1 has the files that boot 2 of n1 found after the crash at ",
         "\n  \"data/socket\" is left out, because it is a special file\n",
-        "\n  \"data/up\" is a link to \"../../../beside\", which is outside of this directory here\n",
+        "\n  \"data/up\" is a link to \"../../../beside\" in the simulation, and to \"../beside\" here\n",
     ] {
         assert!(lines.contains(line) && lines.lines().count() == 3, "{lines}");
     }

@@ -36,12 +36,13 @@ pub(super) fn write(root: &Path, files: &[Stored<'_>]) -> Result<Vec<String>, (P
                     None => write_file(&path, stored).map(|()| _ = first_paths.insert(*file, path.clone())),
                 },
                 Kind::Link(target) => {
-                    if leads_outside(shown, target) {
+                    let inside = confined(shown, target);
+                    if inside != *target {
                         notes.push(format!(
-                            "{shown:?} is a link to {target:?}, which is outside of this directory here"
+                            "{shown:?} is a link to {target:?} in the simulation, and to {inside:?} here"
                         ));
                     }
-                    symlink(target, &path)
+                    symlink(&inside, &path)
                 }
                 _ => {
                     notes.push(format!("{shown:?} is left out, because it is a special file"));
@@ -64,14 +65,26 @@ fn write_file(path: &Path, stored: &Stored<'_>) -> io::Result<()> {
     file.set_len(stored.len)
 }
 
-/// Whether the text of a link is absolute, or climbs above the root.
-fn leads_outside(link: &Path, target: &str) -> bool {
-    let step = |depth: usize, part| match part {
-        ".." => depth.checked_sub(1),
-        "" | "." => Some(depth),
-        _ => Some(depth + 1),
-    };
-    target.starts_with('/') || target.split('/').try_fold(link.components().count() - 1, step).is_none()
+/// Returns a target that takes the root of the export for `/`. Otherwise a real program that recovers from these files would follow
+/// a link such as `pg_wal -> /srv/wal`, and change the files of the host.
+fn confined(link: &Path, target: &str) -> String {
+    let mut depth = link.components().count() - 1;
+    let mut parts = Vec::new();
+    if target.starts_with('/') {
+        parts = vec![".."; std::mem::take(&mut depth)];
+    }
+    for part in target.trim_start_matches('/').split('/') {
+        match part {
+            ".." if depth == 0 => continue,
+            ".." => depth -= 1,
+            "" | "." => {}
+            _ => depth += 1,
+        }
+        parts.push(part);
+    }
+    let inside = parts.join("/");
+    // Only empty parts can remain at the start, as of `..//a`.
+    Some(inside.trim_start_matches('/')).filter(|it| !it.is_empty()).unwrap_or(".").to_owned()
 }
 
 #[cfg(unix)]
@@ -82,4 +95,24 @@ fn symlink(target: &str, path: &Path) -> io::Result<()> {
 #[cfg(not(unix))]
 fn symlink(_: &str, _: &Path) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_takes_the_root_of_the_export_for_that_of_its_machine() {
+        for (link, target, inside) in [
+            ("data/current", "table", "table"),
+            ("data/current", "../logs/./a/", "../logs/./a/"),
+            ("data/main/pg_wal", "/srv/wal", "../../srv/wal"),
+            ("data/up", "../../../beside", "../beside"),
+            ("data/up", "/srv/../../etc", "../srv/../etc"),
+            ("top", "/", "."),
+            ("top", "..//etc", "etc"),
+        ] {
+            assert_eq!(confined(Path::new(link), target), inside, "{link} -> {target}");
+        }
+    }
 }
