@@ -16,6 +16,7 @@ fn undefined_behaviour_fails_the_run_in_a_child_and_before_an_excused_exit() {
     folder.compile("careless", &["-fsanitize=undefined"]);
     for scenario in [
         "nodes.db.command = ['./careless', 'child', 'overflow', 'wait']",
+        "nodes.db = { command = ['./careless', 'overflow', 'wait'], env.UBSAN_OPTIONS = 'log_path=/tmp/report' }",
         "nodes.db = { command = ['./careless', 'overflow'], restart_codes = [1] }",
         "nodes.db.command = ['sleep', '99']\nsetup.command = ['./careless', 'overflow']",
     ] {

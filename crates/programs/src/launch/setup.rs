@@ -27,6 +27,10 @@ pub const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:
 /// A further default of an executable. LeakSanitizer needs `ptrace`, and would fail each exit of a program with AddressSanitizer.
 const NO_LEAK_CHECK: (&str, &str) = ("LSAN_OPTIONS", "detect_leaks=0");
 
+/// The variables with the options of sanitizers. Their parser also takes a space as a separator, and the last value of an option counts.
+const SANITIZER_OPTIONS: [&str; 6] =
+    ["ASAN_OPTIONS", "LSAN_OPTIONS", "MSAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS", "GORACE"];
+
 /// What a program finds at its start: arguments, variables, a working folder, files, a user and limits.
 ///
 /// ```
@@ -218,11 +222,7 @@ impl Setup {
         }
         let arguments = [OsString::from(program)].into_iter().chain(arguments);
         let defaults = [("HOME", "/"), ("HOSTNAME", host), ("PATH", PATH), ("TZ", "UTC"), (VARIABLE, DEVICE)];
-        // Own options, such as a file of suppressions, come after the default and can override it.
-        let variables = variables.into_iter().map(|(name, value)| match is_executable && name == NO_LEAK_CHECK.0 {
-            true => (name, [OsStr::new(NO_LEAK_CHECK.1), &value].join(OsStr::new(":"))),
-            false => (name, value),
-        });
+        let variables = variables.into_iter().map(|it| if is_executable { for_sanitizers(it) } else { it });
         let launch = ProcessLaunch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
             defaults: defaults
@@ -245,6 +245,19 @@ impl Setup {
         }
         Ok((launch, files, container))
     }
+}
+
+/// Adapts a variable of an executable to the simulation, if it has the options of a sanitizer.
+fn for_sanitizers((name, mut value): (OsString, OsString)) -> (OsString, OsString) {
+    // Own options, such as a file of suppressions, come after the default and can override it.
+    if name == NO_LEAK_CHECK.0 {
+        value = [OsStr::new(NO_LEAK_CHECK.1), &value].join(OsStr::new(":"));
+    }
+    // Nobody would read a report on the simulated disk, so its run would pass.
+    if SANITIZER_OPTIONS.iter().any(|it| name == *it) && value.to_string_lossy().contains("log_path") {
+        value.push(" log_path=stderr");
+    }
+    (name, value)
 }
 
 /// A mistake in a set-up. Its text continues "has a set-up with".
