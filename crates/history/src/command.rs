@@ -93,7 +93,8 @@ fn show(page: &str, file: &Path, arguments: &Arguments) -> Result<(), Cause> {
     let beside = || if file == Path::new("-") { "history.html".into() } else { file.with_added_extension("html") };
     let path = arguments.out.clone().unwrap_or_else(beside);
     arguments.files.iter().for_each(|file| outputs::note_input(file));
-    outputs::check(&[Output { option: "--out", path: path.clone(), form: Form::Page, is_named: true }])?;
+    let (option, is_named) = if arguments.out.is_some() { ("--out", true) } else { ("--view", false) };
+    outputs::check(&[Output { option, path: path.clone(), form: Form::Page, is_named }])?;
     outputs::write(&path, page).map_err(|error| Cause::Page { path: path.clone(), error })?;
     print(io::stdout(), &format!("  view: {}", path.display()));
     if !arguments.no_open && open::that_detached(&path).is_err() {

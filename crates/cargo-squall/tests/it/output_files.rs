@@ -49,6 +49,18 @@ fn shard_and_other_output_are_refused() {
 }
 
 #[test]
+fn default_page_of_a_history_replaces_only_an_earlier_page() {
+    let folder = Folder::with("");
+    folder.write("history", "0 :invoke :read nil\n0 :ok :read 2\n");
+    let view = || folder.run("squall history history --view --no-open");
+    folder.write("history.html", "mine");
+    view().shows(64, "Squall has not written");
+    folder.run("cat history.html && rm history.html").shows(0, "mine");
+    view().shows(1, "view: history.html");
+    view().shows(1, "view: history.html");
+}
+
+#[test]
 fn folder_of_an_option_keeps_the_files_of_the_user() {
     let folder = project();
     folder.run("echo mine | tee index.html db1.log");
