@@ -214,6 +214,24 @@ fn child_that_obeys_its_parent_or_serves_one_peer_is_not_lost() {
 }
 
 #[test]
+fn child_whose_last_words_report_a_lost_connection_is_an_outage() {
+    let traceback = "Traceback (most recent call last):\n  File \"w.py\", line 3, in run";
+    for (words, end, code) in [
+        ("ERROR:  could not receive data: server closed the connection unexpectedly".into(), "exit 1", 0),
+        ("worker: connection reset by peer".into(), "exit 1", 0),
+        (format!("{traceback}\nConnectionResetError: [Errno 104]"), "exit 1", 0),
+        (format!("ERROR: connection lost\n{traceback}\nKeyError: 7"), "exit 1", 1),
+        ("ERROR: dropped 3 jobs after a timeout".into(), "exit 1", 1),
+        ("ERROR: connection lost".into(), "sleep 1; exit 1", 1),
+        ("ERROR: connection lost".into(), "kill -SEGV $$", 1),
+    ] {
+        let folder = server("copy = ['child.sh']\nfail_on_incidents = ['child']", "sh child.sh");
+        folder.write("child.sh", format!("sleep 1.1; echo '{words}'; {end}"));
+        folder.run(&format!("sed -i s/2s/6s/ s.toml; {STOP} --without stop")).shows(code, "lost its child");
+    }
+}
+
+#[test]
 fn child_that_is_stopped_is_not_blamed_for_the_error_of_another() {
     // The child needs some time to end after a signal. Just before its exit, another process prints a traceback.
     let child = "trap : TERM HUP; sleep 1.5 & wait; trap '' TERM HUP; until [ -e end ]; do sleep 0.1; done";

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -100,8 +101,8 @@ pub(super) struct ErrorWatch {
     host: String,
     streams: LineBuffers,
     reader: ErrorLogParser,
-    /// The last line, unless it belongs to an error, and the time until which it would explain an exit.
-    last_line: Option<(LoggedError, Time)>,
+    /// The last line, unless it belongs to an error, and the period in which it would explain an exit.
+    last_line: Option<(LoggedError, RangeInclusive<Time>)>,
     /// The keys of such lines.
     seen: BTreeSet<u64>,
     /// The keys that the last error has had while its lines came.
@@ -212,7 +213,7 @@ impl ErrorWatch {
         let logged = LoggedError::of_line(line);
         let is_new = self.seen.len() < LINES_MAX && self.seen.insert(logged.key());
         let lasts = if is_new && at.is_ready { WORKER_MIN } else { Duration::ZERO };
-        self.last_line = Some((logged, io.run_time() + lasts));
+        self.last_line = Some((logged, io.run_time()..=io.run_time() + lasts));
     }
 
     /// Takes the exit of the first process.
@@ -240,7 +241,7 @@ impl ErrorWatch {
     }
 
     pub(super) fn on_child(&mut self, child: &Child, at: ServerStatus, io: &Io<'_, Vocabulary>) {
-        let mut is_of_one_peer = false;
+        let mut has_lost_connection = false;
         let end = match child {
             _ if self.is_signalled(io) || !at.is_ready => return,
             Child::Exited { name, lasted_ns, since_signal_ns, serves_a_peer, code, .. } => {
@@ -248,8 +249,8 @@ impl ErrorWatch {
                 // A worker is as old as its server.
                 let is_worker = io.now().as_duration().saturating_sub(lasted) < WORKER_MIN;
                 // A script logs an error and then runs `sleep`. That error is older than the child.
-                let own =
-                    self.recent_error(io).filter(|(_, entry)| io.run_time() - entry.time <= lasted.min(WORKER_MIN / 2));
+                let is_own = |time: Time| io.run_time() - time <= lasted.min(WORKER_MIN / 2);
+                let own = self.recent_error(io).filter(|(_, entry)| is_own(entry.time));
                 let has_crashed = own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage);
                 let has_failed = match *code {
                     // A child for one connection or one job ends with 0.
@@ -266,8 +267,11 @@ impl ErrorWatch {
                 if !has_failed || has_obeyed || own.is_some_and(|(logged, _)| self.is_status(logged)) {
                     return;
                 }
+                let line = self.last_line.as_ref().filter(|(_, period)| is_own(*period.start()));
+                let last_words = own.map(|(logged, _)| logged).or(line.map(|(line, _)| line));
                 // A backend of PostgreSQL exits with 1 and without a word if a login times out.
-                is_of_one_peer = is_plain && *serves_a_peer;
+                has_lost_connection =
+                    last_words.is_some_and(LoggedError::ends_with_outage) || (is_plain && *serves_a_peer);
                 ExitCause::ChildCode(name, *code)
             }
             Child::Killed { name, signal, .. } if is_crash_signal(*signal) => ExitCause::ChildSignal(name, *signal),
@@ -276,7 +280,7 @@ impl ErrorWatch {
         // PostgreSQL ends a process with each connection that it loses.
         let is_outage =
             |(logged, entry): &(LoggedError, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
-        let is_outage = is_of_one_peer || at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
+        let is_outage = has_lost_connection || at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
         self.add_exit(end, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), io);
     }
 
@@ -287,7 +291,7 @@ impl ErrorWatch {
     fn add_exit(&mut self, end: ExitCause<'_>, incident: Option<IncidentKind>, io: &Io<'_, Vocabulary>) {
         let (logged, quoted) = self.recent_error(io).cloned().unzip();
         let after = if logged.is_some() { "error" } else { "line" };
-        let line = self.last_line.as_ref().filter(|(_, until)| io.run_time() <= *until);
+        let line = self.last_line.as_ref().filter(|(_, period)| period.contains(&io.run_time()));
         let logged = logged.or_else(|| line.map(|(line, _)| line.clone()));
         let sentence =
             logged.as_ref().map_or(end.to_string(), |it| format!("{end}, after the {after} {}", it.describe()));

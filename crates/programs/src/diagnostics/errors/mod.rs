@@ -331,6 +331,11 @@ impl LoggedError {
         self.message.as_ref().or(self.exception.as_ref()).is_some_and(|text| is_outage(text))
     }
 
+    /// Whether its cause is an outage. A handler can report a lost connection, and then crash with an exception of its own.
+    pub(crate) fn ends_with_outage(&self) -> bool {
+        self.exception.as_ref().or(self.message.as_ref()).is_some_and(|text| is_outage(text))
+    }
+
     /// Whether it is what a program says of a child that was killed.
     pub(crate) fn tells_of_a_kill(&self) -> bool {
         self.message.iter().chain(&self.exception).any(|text| tells_of_a_kill(text))
