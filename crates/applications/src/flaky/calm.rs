@@ -9,7 +9,7 @@ use sim::{Expansion, Hex, Outcome};
 
 use super::command::TestRunner;
 use super::explanation::{self, quoted};
-use super::failures::{TestFailure, failures};
+use super::failures::{TestFailure, calm_failures};
 use super::record::{Ending, SharedRecord, TestRecord};
 use super::schedule::Schedule;
 use super::suspects::Suspects;
@@ -110,7 +110,7 @@ fn obstacle(calm: &TestRecord, outcome: &Outcome, runner: &TestRunner) -> Option
     let (signature, sentence) = match outcome.violation() {
         Some(violation) => (TEST_FAILED, format!("test `{name}` does not end: {}", violation.message())),
         None => {
-            let last = failures(calm, calm, outcome.time).pop().filter(|it| it.ending.is_some())?;
+            let last = calm_failures(calm, outcome.time).pop().filter(|it| it.ending.is_some())?;
             (last.signature(), explanation::of_calm_failure(&last, calm, &runner.folder))
         }
     };
@@ -142,7 +142,7 @@ fn describe(
     suspects: &Suspects,
     set_aside: Vec<CalmFailure>,
 ) -> CalmTests {
-    let failures = failures(calm, calm, outcome.time);
+    let failures = calm_failures(calm, outcome.time);
     // `pytest -x` says so.
     let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
     let of_calm = |failure: &TestFailure| CalmFailure {

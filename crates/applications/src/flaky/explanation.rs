@@ -62,6 +62,9 @@ impl Explanation<'_> {
             lines.push(format!("then {subject} did not end within {} s, and these threads were left:", time.as_secs()));
             let threads = places::of(record, folder).into_iter().take(HANGING_THREADS_MAX);
             threads.for_each(|it| lines.extend(stack(&it).below(format!("  {}", it.state))));
+        } else if failure.is_early_exit() {
+            lines.push(format!("then the command {}:", early_exit(failure)));
+            lines.extend(output_of(failure, record));
         } else {
             let how =
                 if let Some(Ending::Failed(how)) = &failure.ending { format!(" (it {how})") } else { String::new() };
@@ -116,6 +119,14 @@ impl Explanation<'_> {
     }
 }
 
+/// Returns a sentence without its subject.
+fn early_exit(failure: &TestFailure) -> String {
+    match &failure.missing[..] {
+        [] => "exited with 0 before the runner's summary".to_owned(),
+        missing => format!("exited with 0, but without a result for {}", order::listed(missing)),
+    }
+}
+
 fn stack(thread: &ThreadPlace) -> ThreadStack {
     ThreadStack { name: thread.name.clone(), frames: thread.frames.clone() }
 }
@@ -132,6 +143,7 @@ pub(super) fn of_calm_failure(failure: &TestFailure, calm: &TestRecord, folder: 
     let place = || places::of(calm, folder).into_iter().find_map(|it| it.own_line).map(|line| format!(" at {line}"));
     let what = match of_panic.or(output.iter().rfind(is_reason)).or(output.last()) {
         _ if failure.has_hung() => format!("hangs in every seed{}", place().unwrap_or_default()),
+        _ if failure.is_early_exit() => format!("fails in every seed: the command {}", early_exit(failure)),
         Some(reason) => format!("fails in every seed with {reason:?}"),
         None => "fails in every seed".to_owned(),
     };

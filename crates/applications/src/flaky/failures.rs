@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use campaign::{TEST_FAILED, TEST_HUNG, TestId};
 use sim::{Claim, Class, Outcome, Time};
 
+use super::missing::{interrupted, missing_tests};
 use super::record::{Ending, FailedTest, TestRecord};
 use crate::runners::first_name;
 use crate::runners::selection::Obedience;
@@ -18,6 +19,8 @@ pub(super) struct TestFailure {
     pub(super) name: String,
     /// None if it has failed by itself.
     pub(super) ending: Option<Ending>,
+    /// The tests without a result, if that ending is a success.
+    pub(super) missing: Vec<String>,
     time: Time,
     pub(super) period: usize,
     /// The position of the line at which its report begins.
@@ -26,15 +29,6 @@ pub(super) struct TestFailure {
 
 /// Returns the tests that have failed in their first try, and then the failure that they do not explain.
 pub(super) fn failures(record: &TestRecord, calm: &TestRecord, end: Time) -> Vec<TestFailure> {
-    let test = |name: &str, time, period, line| TestFailure {
-        id: TestId::of_name(name),
-        subject: format!("test `{name}`"),
-        name: name.to_owned(),
-        ending: None,
-        time,
-        period,
-        line,
-    };
     // A test can start a runner of its own, and expect failures there. Then the command succeeds in spite of them, also without delays.
     let expects_failures =
         calm.ending == Some(Ending::Succeeded) && calm.failed.iter().any(|it| !is_of_retry(it, calm));
@@ -62,16 +56,31 @@ pub(super) fn failures(record: &TestRecord, calm: &TestRecord, end: Time) -> Vec
             (culprit, failed.is_empty() || (differs && !has_new_failure))
         }
     };
-    let last = is_news.then(|| {
-        let named = test(culprit.map_or("the command", String::as_str), end, record.periods.len(), None);
-        let named = TestFailure { ending: record.ending.clone(), ..named };
-        if culprit.is_some() {
-            named
-        } else {
-            TestFailure { id: TestId::COMMAND, subject: named.name.clone(), ..named }
-        }
-    });
-    failed.iter().map(|it| test(&it.name, it.time, it.period, Some(it.line))).chain(last).collect()
+    let last = is_news.then(|| TestFailure::at_end(culprit, record, end));
+    failed.iter().map(|it| TestFailure::of_test(&it.name, it.time, it.period, Some(it.line))).chain(last).collect()
+}
+
+/// Returns the failures of a run without delays.
+pub(super) fn calm_failures(calm: &TestRecord, end: Time) -> Vec<TestFailure> {
+    let mut all = failures(calm, calm, end);
+    all.extend(early_exit(calm, calm, None, end));
+    all
+}
+
+/// Returns the failure of a command that has succeeded without some of its tests. `usual` is a run of the same tests without delays.
+///
+/// `own` is the test of the case. That case must not pass because the command has ended before its test.
+pub(super) fn early_exit(
+    record: &TestRecord,
+    usual: &TestRecord,
+    own: Option<TestId>,
+    end: Time,
+) -> Option<TestFailure> {
+    let missing = missing_tests(record, usual)?;
+    let of_case = missing.iter().find(|name| Some(TestId::of_name(name)) == own);
+    let culprit = of_case.or(interrupted(record)).or(missing.first().filter(|_| missing.len() == 1));
+    let failure = TestFailure::at_end(culprit.filter(|_| own != Some(TestId::COMMAND)), record, end);
+    Some(TestFailure { missing, ..failure })
 }
 
 /// Whether a line such as `not ok` is the failure of a test, and of its first try.
@@ -87,10 +96,35 @@ fn is_of_retry(test: &FailedTest, record: &TestRecord) -> bool {
 }
 
 impl TestFailure {
+    fn of_test(name: &str, time: Time, period: usize, line: Option<usize>) -> TestFailure {
+        let (id, subject) = (TestId::of_name(name), format!("test `{name}`"));
+        TestFailure { id, subject, name: name.to_owned(), ending: None, missing: Vec::new(), time, period, line }
+    }
+
+    /// Returns the failure that the ending of a run is. Without a culprit, it belongs to the command.
+    fn at_end(culprit: Option<&String>, record: &TestRecord, end: Time) -> TestFailure {
+        let named =
+            TestFailure::of_test(culprit.map_or("the command", String::as_str), end, record.periods.len(), None);
+        let named = TestFailure { ending: record.ending.clone(), ..named };
+        if culprit.is_some() {
+            named
+        } else {
+            TestFailure { id: TestId::COMMAND, subject: named.name.clone(), ..named }
+        }
+    }
+
     /// Whether another run has the same failure, or any that its runner does not name.
     pub(super) fn is_in(&self, other: &TestRecord) -> bool {
+        if self.is_early_exit() {
+            let own = if self.id == TestId::COMMAND { self.missing.last() } else { Some(&self.name) };
+            return own.is_some_and(|name| !other.ended.contains(&TestId::of_name(name)));
+        }
         let is_unnamed = self.ending.is_some() && matches!(other.ending, Some(Ending::Failed(_) | Ending::Hung(_)));
         is_unnamed || other.has_failed(&self.name)
+    }
+
+    pub(super) fn is_early_exit(&self) -> bool {
+        self.ending == Some(Ending::Succeeded)
     }
 
     pub(super) fn has_hung(&self) -> bool {
@@ -121,6 +155,7 @@ mod tests {
         for word in tests.split_whitespace() {
             let name = word.to_lowercase().replace('2', " (2)").replace('3', " (3)");
             record.ended.insert(TestId::of_name(&name));
+            record.names_passes = true;
             record.periods.push(Some(name.clone()));
             match word.starts_with(char::is_uppercase) {
                 true => {
@@ -158,5 +193,42 @@ mod tests {
             let found = failures(&record(run.0, run.1), &record(calm.0, calm.1), Time::ZERO);
             assert_eq!(Vec::from_iter(found.into_iter().map(|it| it.name)).join(", "), expected, "{}", run.0);
         }
+    }
+
+    #[test]
+    fn success_with_fewer_tests_is_an_early_exit() {
+        let of = |tests| record(tests, &Ending::Succeeded);
+        let printing = |tests, line: &str| TestRecord { lines: vec![line.into()], ..of(tests) };
+        let running = |tests, name: &str, obedience| TestRecord {
+            running: Some(name.into()),
+            started: vec![name.into()],
+            obedience,
+            ..of(tests)
+        };
+        let in_go = |tests| TestRecord { obedience: Obedience::Go, ..of(tests) };
+        let skipping = |tests, name| TestRecord { skipped: [TestId::of_name(name)].into(), ..of(tests) };
+        let rows = [
+            (of("a b c"), of("a"), Some("the command")),
+            (of("a b"), of("a"), Some("b")),
+            (of("a b c"), running("a", "b", Obedience::Plugin), Some("b")),
+            (of("a"), running("a", "b", Obedience::Plugin), Some("b")),
+            (of("a b c d"), TestRecord { running: None, ..running("a d", "b", Obedience::Listener) }, Some("b")),
+            (TestRecord { summaries: 2, ..of("") }, TestRecord { summaries: 1, ..of("") }, Some("the command")),
+            (of("a b c"), skipping("a b", "b"), Some("c")),
+            (of("a b c"), of("c a b"), None),
+            (of("a b[17]"), of("a b[45]"), None),
+            (of("a a2 a3 b"), of("a b"), None),
+            (of("a b c"), skipping("a group", "group"), None),
+            (of("a b c"), printing("a", "[         1 containers aborted    ]"), None),
+            (of("a b"), printing("a", "--- SKIP: b (0.00s)"), None),
+            (in_go("a/x a/y a"), in_go("a/x a"), None),
+            (TestRecord { counted: 2, ..of("a b") }, TestRecord { counted: 2, ..of("a") }, None),
+            (of("a b"), record("a", &Ending::Early), None),
+        ];
+        for (row, (usual, run, expected)) in rows.into_iter().enumerate() {
+            assert_eq!(early_exit(&run, &usual, None, Time::ZERO).map(|it| it.name).as_deref(), expected, "row {row}");
+        }
+        let own = early_exit(&of("a"), &of("a b c"), Some(TestId::of_name("c")), Time::ZERO);
+        assert_eq!(own.unwrap().name, "c");
     }
 }

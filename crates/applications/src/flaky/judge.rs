@@ -7,12 +7,12 @@ use campaign::{
     CalmTests, EndsAtResult, ErrorLog, FailedTest, ForReport, JudgedRun, Reruns, Scenario, TestId, TestNews, TestTrail,
     count_tests, judged_by,
 };
-use sim::{Case, CaseError, End, Expansion, Hex, Outcome};
+use sim::{Case, CaseError, End, Expansion, Hex, Outcome, Time};
 
 use super::calm::{Calm, CalmRunError};
 use super::command::TestRunner;
 use super::explanation::Explanation;
-use super::failures::{TestFailure, failures};
+use super::failures::{TestFailure, early_exit, failures};
 use super::record::{Ending, SharedRecord, TestRecord};
 use super::schedule::Schedule;
 use super::suspects::Suspects;
@@ -64,6 +64,7 @@ impl FlakyJudge {
         {
             all.pop();
         }
+        self.add_early_exit(case, record, &calm, outcome.time, &mut all, reruns)?;
         self.excuse_missing_predecessors(case, &mut all, reruns)?;
         self.count(record, &all, &mut outcome);
         let needs_delays = |it: &TestFailure| !self.calm.tests.has_failure(it.id, it.signature());
@@ -101,6 +102,34 @@ impl FlakyJudge {
             };
         }
         Ok(outcome)
+    }
+
+    /// Adds the failure of a command that has succeeded without some of its tests.
+    fn add_early_exit(
+        &self,
+        case: &Case,
+        record: &TestRecord,
+        calm: &TestRecord,
+        end: Time,
+        failures: &mut Vec<TestFailure>,
+        reruns: &Reruns<'_>,
+    ) -> Result<(), CaseError> {
+        // A runner may stop at a failure, and a script around it may still exit with 0.
+        let may_stop = |it: &TestFailure| {
+            !self.calm.tests.has_failure(it.id, it.signature()) || calm.ending == Some(Ending::Succeeded)
+        };
+        if record.ending != Some(Ending::Succeeded) || failures.iter().any(may_stop) {
+            return Ok(());
+        }
+        let compare = |usual: &TestRecord| early_exit(record, usual, TestId::of_case(case), end);
+        // For a selection, `calm` is only an estimate: a runner may be unable to select a test, or the test may be gone.
+        let is_complete = || self.calm.record.names_passes && calm.unended_in(record).next().is_none();
+        failures.extend(match &case.mode.tests {
+            Some(tests) if !is_complete() => compare(&*self.without_delays(Some(tests.clone()), reruns)?),
+            Some(_) => compare(record),
+            None => compare(calm),
+        });
+        Ok(())
     }
 
     /// Drops the failures that the case's subset of tests also has without delays. The runners of JavaScript and Java keep to their own

@@ -10,6 +10,7 @@
 //! | `schedule` | the delays of each period, from a seed or from the knobs of a case |
 //! | `record` | what a run has done |
 //! | `failures` | the failures that this proves |
+//! | `missing` | the tests that a successful command has left without a result |
 //! | `suspects` | the tests that CI already suspects |
 //! | `calm` | the run without delays |
 //! | `judge` | the verdict on each other run |
@@ -22,6 +23,7 @@ mod command;
 mod explanation;
 mod failures;
 mod judge;
+mod missing;
 mod order;
 mod places;
 mod record;

@@ -37,6 +37,12 @@ pub(super) struct TestRecord {
     pub(super) passed: usize,
     /// Whether the runner has skipped all tests, or has found none.
     pub(super) has_counted_none: bool,
+    /// See [`OutputReader::counted`](crate::runners::OutputReader::counted).
+    pub(super) counted: u32,
+    /// The lines in which the runner has added up its tests.
+    pub(super) summaries: usize,
+    /// The tests that the runner has announced.
+    pub(super) started: Vec<String>,
     /// The named tests that have ended.
     pub(super) ended: BTreeSet<TestId>,
     /// Those of them that the runner has skipped.

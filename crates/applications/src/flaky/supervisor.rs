@@ -113,6 +113,7 @@ impl TestSupervisor {
         match event {
             RunnerEvent::Start(name) => {
                 self.has_names |= name.is_some();
+                record.started.extend(name.clone());
                 (record.running, record.has_told_start) = (name, record.has_told_start || record.periods.is_empty());
                 self.leave_start(record);
             }
@@ -240,6 +241,7 @@ impl Supervisor for TestSupervisor {
         let event = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));
         record.print(line);
         (record.has_counted_none, record.obedience) = (self.reader.has_counted_none(), self.reader.obedience());
+        (record.counted, record.summaries) = (self.reader.counted(), self.reader.summaries);
         if let Some(event) = event {
             let position = (event != RunnerEvent::Group).then_some(record.lines.len() - 1);
             self.take(event, record, io);

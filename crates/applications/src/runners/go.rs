@@ -39,6 +39,12 @@ pub(crate) fn parent_of(name: &str) -> &str {
     name.split(['/', ' ']).next().unwrap_or(name)
 }
 
+/// Whether a line has the result of a test. A skip is no event, and neither is a result behind output that lacks its newline.
+pub(crate) fn is_result_of(line: &str, name: &str) -> bool {
+    let rest = ["--- SKIP: ", "--- PASS: "].into_iter().find_map(|start| line.split_once(start));
+    rest.and_then(|(_, rest)| without_time(rest.trim_end())).is_some_and(|own| own == name)
+}
+
 /// Returns the variables to set. The user's own settings come last, and so prevail.
 pub fn variables(
     flags: &str,

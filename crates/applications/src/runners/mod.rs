@@ -36,6 +36,7 @@ use self::format::RunnerFormat;
 pub(crate) use self::format::{RunnerEvent, TestStatus, first_name};
 pub use self::junit::JunitError;
 pub(crate) use self::junit::failed_in_junit;
+pub(crate) use self::others::aborts_group;
 pub(crate) use self::reader::{OutputReader, Timing};
 
 /// The first one that knows a line decides. So Vitest's `✓ a 3ms (retry x1)` is a retry and no success of Node.js, and Cargo's

@@ -62,6 +62,11 @@ pub(super) const JUNIT: RunnerFormat = RunnerFormat {
 
 pub(super) const K6: RunnerFormat = RunnerFormat { failed_test: &["✗ "], ..SILENT };
 
+/// Whether JUnit's summary tells of a failed assumption in a fixture. The tests of that class have no results.
+pub(crate) fn aborts_group(line: &str) -> bool {
+    matches!(Line::new(line).words[..], ["[", count, "containers", "aborted", "]"] if count != "0")
+}
+
 fn event_of_ctest(line: &Line<'_>, memory: &mut Memory) -> Option<RunnerEvent> {
     if let Some((_, name)) =
         line.after("Start ").and_then(|it| it.split_once(": ")).filter(|it| number(it.0.trim()).is_some())

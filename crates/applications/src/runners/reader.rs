@@ -19,6 +19,8 @@ pub(crate) struct OutputReader {
     memory: Memory,
     /// The tests that have passed or failed. None until a known runner has spoken.
     count: Option<u32>,
+    /// The lines that have added to that count without being the result of a test.
+    pub(crate) summaries: usize,
     excerpt: Excerpt,
     tap: TapResults,
     documents: Documents,
@@ -51,6 +53,7 @@ impl OutputReader {
             self.count = Some(self.count.unwrap_or(0).saturating_add_signed(change));
         }
         let event = formats().find_map(|format| (format.event)(line, &mut self.memory));
+        self.summaries += usize::from(event.is_none() && change.is_some_and(|change| change > 0));
         line.text.clone_into(&mut self.memory.last_line);
         event
     }
@@ -63,6 +66,11 @@ impl OutputReader {
     /// test itself.
     pub(crate) fn has_counted_none(&self) -> bool {
         self.count == Some(0)
+    }
+
+    /// Returns a number that grows with the tests that have passed or failed. A test can count twice.
+    pub(crate) fn counted(&self) -> u32 {
+        self.count.unwrap_or(0)
     }
 
     pub(crate) fn obedience(&self) -> Obedience {

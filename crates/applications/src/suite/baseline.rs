@@ -8,6 +8,7 @@ use programs::host::transcript::Call;
 use super::exchange::{CONNECTION, Exchange, Status, UNDECODED};
 use super::pass::{SuitePass, Test};
 use super::traffic::CalmTraffic;
+use crate::runners::first_name;
 use crate::runners::result::TestResult;
 use crate::status::reports_outage;
 
@@ -166,6 +167,25 @@ impl Baseline {
             && (self.second().has_failed() || skips_most_requests(pass, self.second()))
     }
 
+    /// Returns a test that each pass without faults has, if a pass without a failure has ended with fewer tests.
+    pub(crate) fn missing_test(&self, pass: &SuitePass) -> Option<&str> {
+        let named = |pass: &SuitePass| pass.tests.iter().filter(|test| test.name.is_some()).count();
+        // A fixture that skips its group has one result in place of all tests.
+        let is_unusual = |test: &Test| match test.result {
+            TestResult::Passed => false,
+            TestResult::Skipped => self.first.test_named(test.name.as_deref()).is_none(),
+            TestResult::Failed(_) => true,
+        };
+        if named(pass) >= named(&self.first).min(named(self.second())) || pass.tests.iter().any(is_unusual) {
+            return None;
+        }
+        // The number of assertions with one name can depend on the timing.
+        let lacks = |name: &&str| {
+            pass.test_named(Some(first_name(name))).is_none() && self.second().test_named(Some(name)).is_some()
+        };
+        self.first.tests.iter().filter_map(|test| test.name.as_deref()).find(lacks)
+    }
+
     /// Returns the tests of a later pass that fail or are skipped, but not so in the second pass without faults.
     pub(crate) fn regressions<'a>(&self, pass: &'a SuitePass) -> Vec<&'a Test> {
         let has_passed = |test: &Test| {
@@ -268,6 +288,14 @@ impl Exchange {
 mod tests {
     use super::super::pass::tests::pass;
     use super::*;
+
+    #[test]
+    fn pass_that_ends_early_without_a_failure_lacks_a_test() {
+        let baseline = Baseline::new(pass("ok ok ok"), &[], None);
+        for (text, expected) in [("ok", Some("1")), ("", Some("0")), ("ok ok ok", None), ("ok FAIL", None)] {
+            assert_eq!(baseline.missing_test(&pass(text)), expected, "{text}");
+        }
+    }
 
     #[test]
     fn refused_form_and_error_page_tell_of_a_fault_and_a_page_with_other_data_does_not() {

@@ -146,6 +146,27 @@ fn test_that_hangs_is_left_out_and_a_flaky_one_runs_alone() {
 }
 
 #[test]
+fn early_exit_with_success_is_a_failure_until_it_is_fixed() {
+    let (folder, test) = (project(), format!("{TEST} --seeds 40 -- sh runner"));
+    let runner = |on_delay: &str| {
+        let wait = "./flaky waits_briefly > /dev/null";
+        folder.write("runner", format!("echo ok 1 - a; {wait} || {on_delay}; echo ok 2 - b; echo ok 3 - c"));
+    };
+    runner("exit 0");
+    let found = folder.run(&test);
+    found.shows(1, "then the command exited with 0, but without a result for `b` and `c`");
+    folder.run(found.after("replay:")).shows(1, found.after("sim: FAILED"));
+    runner("true");
+    folder.run(found.after("replay:")).shows(0, "");
+}
+
+#[test]
+fn test_that_always_ends_its_runner_is_left_out() {
+    let ended = with_runner(&["true", "exit 0", "cat all"]).run(&format!("{TEST} --seeds 3 -- sh runner"));
+    ended.shows(4, "test `exit 0` fails in every seed: the command exited with 0").shows(4, "the other tests run");
+}
+
+#[test]
 fn junit_report_selects_its_failed_tests() {
     let folder = with_runner(&["true", "./flaky expects_instant_delivery"]);
     let run = |failed: &str| {

@@ -62,6 +62,18 @@ fn suite_that_fails_without_faults_is_a_mistake_with_its_output() {
 }
 
 #[test]
+fn suite_that_keeps_exiting_early_has_not_recovered() {
+    let tests = "ask GET /work 200; echo ok 1 - a; (: < /dev/tcp/extra1/8000) || exit 0; echo ok 2 - b";
+    let extra = |server: &str| {
+        format!("{RESTARTS}\nnodes.extra = {{ command = ['sh', '-c', '{server}'], ready = 'up' }}\ncopy = ['ledger']")
+    };
+    let replay = |server: &str| with_suite("db1", tests, &extra(server)).run(&RESTART.replace("n1", "n2"));
+    replay("echo up; exec ./ledger").shows(0, "all properties hold");
+    replay("echo up; [ ! -e booted ] || exec sleep 999; : > booted; sync; exec ./ledger")
+        .shows(2, "exited with 0, but without a result for \"b\"");
+}
+
+#[test]
 fn suite_that_runs_no_test_is_a_mistake() {
     let folder = with_suite("db1", "echo $GOFLAGS; cat tests/summary", "");
     for summary in

@@ -99,6 +99,7 @@ impl SuiteSupervisor {
             self.add_test(Some(name), result, timing, io);
         }
         self.reason_until = None;
+        let failure = failure.or_else(|| self.early_exit());
         let (is_empty, failed) =
             self.with_pass(|it| (it.tests.is_empty(), it.failed_tests().next().map(|it| it.1.clone())));
         let quote = match (&failure, failed.as_ref().and_then(Test::error)) {
@@ -130,6 +131,13 @@ impl SuiteSupervisor {
                 self.end_early(true, io);
             }
         }
+    }
+
+    /// Returns the failure of a pass that has exited with 0 before its last test, as a sentence without its subject.
+    fn early_exit(&self) -> Option<String> {
+        let baseline = self.baseline.passed().filter(|_| self.trial.is_none())?;
+        let missing = self.with_pass(|pass| baseline.missing_test(pass))?;
+        Some(format!("exited with 0, but without a result for {missing:?}"))
     }
 
     fn conclude_trial(&self, trial: &TrialRun, io: &mut Io<'_, Vocabulary>) {
