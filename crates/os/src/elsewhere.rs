@@ -139,7 +139,7 @@ pub fn call_name(_: i64) -> String {
 }
 
 /// Returns nothing, because no node runs.
-pub fn describe_real(_path: &str, _folders: &[String], _has_time: bool) -> Option<Vec<u8>> {
+pub fn describe_real(_path: &str, _folders: &[String], _local_data: &[String], _has_time: bool) -> Option<Vec<u8>> {
     None
 }
 

@@ -63,6 +63,8 @@ pub struct RealSettings {
     pub project: Option<String>,
     /// A further leftover there: the real path of the folder for new cases.
     pub cases: Option<String>,
+    /// The real paths of the developer's own databases, which do not exist for the node.
+    pub local_data: Vec<String>,
     /// The real folders of an [image](crate::image), whose files take the place of all others. The first one that has a number counts.
     pub image: Option<Vec<String>>,
     /// Whether the node reports [`Access::Read`].
@@ -84,6 +86,8 @@ pub enum Access {
     Started(String),
     /// It has looked in vain for this path below [`WORKING_FOLDER`].
     Missed(String),
+    /// It has looked for this path of [`RealSettings::local_data`], which exists.
+    Withheld(String),
 }
 
 /// Returns the real path of a node's path in [`SCENARIO_TOP`], if the scenario is in this folder.

@@ -120,6 +120,7 @@ impl ScenarioFile {
         } else {
             toml::read(text, inputs)
         };
+        inputs.find_local_data();
         Ok(ScenarioFile { description: description.map_err(ErrorCause::AtKey)?, source })
     }
 

@@ -14,6 +14,7 @@ use sim::NodeId;
 use sim::knobs::DATE_S;
 
 use crate::file::ScenarioFile;
+use crate::inputs::local_data;
 use crate::model::FaultSettings;
 use crate::scenario;
 
@@ -43,6 +44,7 @@ fn alone(runner: &Arc<TestRunner>, today_s: u64) -> Scenario {
         let builder = runner.knobs().fold(builder, |builder, (name, values)| builder.knob(name, values));
         default_arrange(builder, flaky::arrange).knob(DATE_S, today_s..=today_s).faults(kinds).keep_going(true)
     });
+    let local_data = local_data::of_project(runner.folder(), &runner.named_paths());
     let (executables, runner) = (vec![runner.executable().to_owned()], Arc::clone(runner));
     let supervised = SupervisedProcesses {
         start: Box::new(move |_, _, io| flaky::boot(&runner, io)),
@@ -50,13 +52,15 @@ fn alone(runner: &Arc<TestRunner>, today_s: u64) -> Scenario {
         from_path: Vec::new(),
         copies: BTreeMap::new(),
         folders: Some(Vec::new()),
+        local_data,
     };
     with_supervisors(program, supervised).build().with_code_coverage(programs::code::report::measure)
 }
 
 /// The command takes the place of the file's clients, checks and faults. Its `setup` stays.
 fn beside_servers(runner: &Arc<TestRunner>, file: ScenarioFile, today_s: u64) -> Scenario {
-    let ScenarioFile { source, mut description } = file;
+    let ScenarioFile { mut source, mut description } = file;
+    source.inputs.add_tests(runner.folder(), runner.named_paths());
     let machines = 1 + u16::from(description.setup.is_some());
     description.test_runner = Some((NodeId::client(machines), Arc::clone(runner)));
     description.client_machines = machines..=machines;

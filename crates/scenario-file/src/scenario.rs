@@ -156,6 +156,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         from_path,
         copies: inputs.fingerprints(),
         folders: Some(inputs.local_files.folders),
+        local_data: inputs.local_data,
     };
     let scenario =
         known::accept(with_supervisors(program, supervised).build(), &known, fail_on).with_constant(Arc::new(notes));

@@ -142,6 +142,17 @@ impl TestRunner {
         &self.executable
     }
 
+    /// The directory in which the command runs.
+    pub fn folder(&self) -> &Path {
+        Path::new(&self.folder)
+    }
+
+    /// Returns the paths that its words may name, also as the value of an option or a variable.
+    pub fn named_paths(&self) -> Vec<PathBuf> {
+        let words = shlex::split(&self.name).unwrap_or_default();
+        words.iter().filter_map(|word| word.rsplit('=').next()).map(|name| self.folder().join(name)).collect()
+    }
+
     /// Returns the knobs of its scenario. Each choice of Linux is off, because a case lists all that departs from the calm run.
     pub fn knobs(&self) -> impl Iterator<Item = (&'static str, RangeInclusive<u64>)> {
         let own = [

@@ -32,6 +32,7 @@ mod known;
 mod laptop;
 mod limits;
 mod line;
+mod local_data;
 mod messages;
 mod mistakes;
 mod moved_bugs;

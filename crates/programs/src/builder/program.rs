@@ -43,6 +43,7 @@ use crate::host::first_start::FirstStartTracker;
 use crate::host::stranded::{ClientConnectionsReset, is_stranded};
 use crate::host::{Hosted, choices, real_files};
 use crate::launch::fingerprints;
+use crate::launch::inputs::RealFileTree;
 use crate::launch::layout::ClusterLayout;
 use crate::launch::nurseries::{self, RelaunchCommand};
 use crate::launch::setup::Setup;
@@ -546,9 +547,14 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             // Not in a closure: the panic would report its location in place of the caller's.
             Err(mistake) => panic!("{mistake}"),
         };
-        let from_path = setups.supervised.as_ref().map(|supervised| supervised.from_path.clone()).unwrap_or_default();
+        let (from_path, local_data) =
+            setups.supervised.as_ref().map(|it| (it.from_path.clone(), it.local_data.clone())).unwrap_or_default();
         let scenario = if has_executables {
-            real_files::attach(scenario, versions, folders.unwrap_or_default(), from_path)
+            real_files::attach(
+                scenario,
+                versions,
+                RealFileTree { folders: folders.unwrap_or_default(), local_data, from_path },
+            )
         } else {
             scenario
         };

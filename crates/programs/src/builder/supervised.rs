@@ -114,6 +114,7 @@ impl ClusterStartup {
             from_path: Vec::new(),
             copies: CopiedFiles::new(),
             folders: None,
+            local_data: Vec::new(),
         })
     }
 

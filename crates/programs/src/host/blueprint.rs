@@ -62,6 +62,8 @@ pub struct SupervisedProcesses {
     pub copies: CopiedFiles,
     /// Only a scenario file has them. See [`os::inputs::RealSettings::folders`].
     pub folders: Option<Vec<String>>,
+    /// See [`os::inputs::RealSettings::local_data`].
+    pub local_data: Vec<String>,
 }
 
 /// Returns the set-up and the supervisor for the next boot of a process. A client has no calls, unless this [takes them](take_calls).

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::{RealInputs, Scenario};
@@ -12,6 +12,7 @@ use sim::Io;
 use super::listener::{OutputEvent, OutputListener};
 use crate::launch::container::ContainerSettings;
 use crate::launch::inputs::RealFileTree;
+use crate::launch::local_data;
 use crate::vocabulary::Vocabulary;
 
 /// Parts of the paths of caches, and of the counters of a JVM. Their real content does not decide a verdict.
@@ -30,13 +31,7 @@ struct RealFileWatch {
 }
 
 /// Watches the executables of a scenario. A scenario file has [folders](RealSettings::folders).
-pub(crate) fn attach(
-    scenario: Scenario,
-    versions: BTreeMap<String, u64>,
-    folders: Vec<String>,
-    from_path: Vec<PathBuf>,
-) -> Scenario {
-    let tree = RealFileTree { folders, from_path };
+pub(crate) fn attach(scenario: Scenario, versions: BTreeMap<String, u64>, tree: RealFileTree) -> Scenario {
     let (selects, hashes) = (tree.clone(), tree.clone());
     let inputs = RealInputs::new(versions, move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
     scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
@@ -60,6 +55,7 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
         folders: folders(io),
         is_in_project: container.is_in_project,
         project: container.project.clone(),
+        local_data: io.context().get::<RealFileWatch>().map(|watch| watch.tree.local_data.clone()).unwrap_or_default(),
         cases: container.cases.clone(),
         reports_reads: is_executable && RealInputs::are_listed(),
         reports_writes: is_executable && container.project.is_none(),
@@ -72,6 +68,7 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
         Access::Read(path) => return RealInputs::add(path),
         Access::Changed(path) => (path, false),
         Access::Created(path) => (path, true),
+        Access::Withheld(path) => return local_data::announce(path.as_ref()),
         Access::Started(_) | Access::Missed(_) => return,
     };
     let (Some(watch), Some((folder, _))) = (io.context().get::<RealFileWatch>(), path.rsplit_once('/')) else { return };

@@ -25,6 +25,8 @@ const CORPUS: &str = "sim-seeds";
 pub(crate) struct RealFileTree {
     /// See [`os::inputs::RealSettings::folders`].
     pub(crate) folders: Vec<String>,
+    /// See [`os::inputs::RealSettings::local_data`].
+    pub(crate) local_data: Vec<String>,
     /// The programs that were found in the user's `PATH`. A program sees its own path, so its run depends on that.
     pub(crate) from_path: Vec<PathBuf>,
 }
@@ -40,7 +42,8 @@ impl RealFileTree {
 
     /// The sorted names in a folder.
     pub(crate) fn list(&self, folder: &str) -> Vec<String> {
-        let names = os::describe_real(&format!("{folder}/"), &self.folders, false).unwrap_or_default();
+        let names =
+            os::describe_real(&format!("{folder}/"), &self.folders, &self.local_data, false).unwrap_or_default();
         String::from_utf8_lossy(&names).split_terminator('/').filter(|name| *name != CORPUS).map(String::from).collect()
     }
 
@@ -90,7 +93,7 @@ impl RealFileTree {
     }
 
     fn hash(&self, path: &str, has_time: bool) -> Option<u64> {
-        os::describe_real(path, &self.folders, has_time).map(|description| content_hash(&description))
+        os::describe_real(path, &self.folders, &self.local_data, has_time).map(|description| content_hash(&description))
     }
 }
 

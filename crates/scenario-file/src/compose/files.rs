@@ -1,6 +1,6 @@
 //! The file system of each service: its image, with its mounts on top.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -40,8 +40,8 @@ struct MountContents<'a> {
     bases: &'a BTreeMap<&'a String, Image>,
     origins: VolumeOrigins<'a>,
     sharing: SharedVolumeSources<'a>,
-    /// The folder with the images, which no bind mount shows.
-    archives: PathBuf,
+    /// What no bind mount shows: the folder with the images, and the developer's own databases.
+    hidden: BTreeSet<PathBuf>,
 }
 
 /// The image and the path of the folder with which each named volume begins.
@@ -59,10 +59,11 @@ pub(super) fn of(project: &Project, inputs: &mut InputFiles) -> Result<Vec<Conta
         });
         bases.insert(name, image.map_err(|problem| service.image.at.refuse(problem))?.clone());
     }
-    let archives = fs::canonicalize(&inputs.origin).unwrap_or_default().join("images");
+    let mut hidden = local_databases(project, inputs);
+    hidden.insert(fs::canonicalize(&inputs.origin).unwrap_or_default().join("images"));
     let (origins, sharing) = (origins(project, &bases), SharedVolumeSources::of(project));
     sharing.warnings(project).for_each(|warning| inputs.warn(warning));
-    let contents = MountContents { project, bases: &bases, origins, sharing, archives };
+    let contents = MountContents { project, bases: &bases, origins, sharing, hidden };
     let assemble = |(name, service): (&String, &ServiceDefinition)| {
         let (key, base) = (format!("mounts of {name}"), &bases[name]);
         let mounts = mounts(service, base)?;
@@ -81,6 +82,20 @@ pub(super) fn of(project: &Project, inputs: &mut InputFiles) -> Result<Vec<Conta
         })
     };
     project.all().map(assemble).collect()
+}
+
+/// Returns the databases that the bind mounts leave out. A read-only mount of a single file is an input that the user has asked for.
+fn local_databases(project: &Project, inputs: &mut InputFiles) -> BTreeSet<PathBuf> {
+    let mut sources = BTreeSet::new();
+    for mount in project.all().flat_map(|(_, service)| &service.mounts) {
+        if let MountSource::Bind { path, .. } = &*mount.source
+            && let Ok(path) = fs::canonicalize(path)
+        {
+            inputs.allow_databases((mount.is_read_only && path.is_file()).then_some(&path));
+            sources.insert(path);
+        }
+    }
+    sources.iter().flat_map(|top| inputs.withhold_below(top)).collect()
 }
 
 /// Docker copies the folder of an image into a volume, with its owner, as long as the volume is empty.
@@ -213,7 +228,7 @@ impl MountContents<'_> {
                     layer.folder(0o755, ROOT)
                 }
                 real => real
-                    .and_then(|real| layer.real(&real, owner, &self.archives))
+                    .and_then(|real| layer.real(&real, owner, &self.hidden))
                     .map_err(|error| source.at.refuse(Problem::from(error).in_file(path)))?,
             },
             MountSource::Volume { name, copies } => {

@@ -77,6 +77,7 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
     let awaits_setup = own.setup_complete.flag()?;
     let layout = layout(&project, *top.client_machines().end())?;
 
+    top.allow_databases(inputs);
     let systems = files::of(&project, inputs)?;
     let groups = || services.iter().zip(&systems).enumerate();
     let lasting = groups().filter(|(_, ((name, _), _))| !project.awaits(name, DependsOnCondition::Completed));

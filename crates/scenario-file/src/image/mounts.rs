@@ -3,7 +3,7 @@
 //! So a bind mount is a snapshot: a run cannot change the real folder, a case records its digest, and a bundle carries it. The layer is a
 //! folder of the cache that has only the new files and the changed listings.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -61,11 +61,11 @@ impl MountLayer<'_> {
         Entry { content, permissions, owner: [0; 2], modified: MODIFIED }
     }
 
-    /// Returns a copy of a real file or folder, without the path `hidden`.
-    pub(crate) fn real(&mut self, path: &Path, owner: [u32; 2], hidden: &Path) -> io::Result<Entry> {
+    /// Returns a copy of a real file or folder, without the paths in `hidden`.
+    pub(crate) fn real(&mut self, path: &Path, owner: [u32; 2], hidden: &BTreeSet<PathBuf>) -> io::Result<Entry> {
         let with_path = |error| io::Error::other(format!("{path:?}: {error}"));
         let status = path.symlink_metadata().map_err(with_path)?;
-        self.bound_bytes += status.len();
+        self.bound_bytes += if hidden.contains(path) { 0 } else { status.len() };
         if self.bound_bytes > BOUND_BYTES_MAX || self.files.len() + self.listings.len() > BOUND_FILES_MAX {
             return Err(io::Error::other(format!(
                 "expected at most {BOUND_FILES_MAX} files, with {} GiB in all",
@@ -74,6 +74,9 @@ impl MountLayer<'_> {
         }
         let content = if status.is_symlink() {
             Content::Link(fs::read_link(path)?.into_os_string().into_encoded_bytes())
+        } else if hidden.contains(path) {
+            // This is the source of a mount, which must exist. SQLite takes an empty file for a new database.
+            if status.is_dir() { self.add_listing(Listing::new()) } else { self.text("", 0).content }
         } else if status.is_file() {
             self.add_file(digest_of_file(path).map_err(with_path)?, FileContent::Real(path.to_owned()), status.len())
         } else if status.is_dir() {
@@ -82,7 +85,9 @@ impl MountLayer<'_> {
             entries.retain(|entry| {
                 entry.file_type().is_ok_and(|kind| kind.is_file() || kind.is_dir() || kind.is_symlink())
             });
-            entries.retain(|entry| entry.path() != hidden && SKIPPED.iter().all(|name| entry.file_name() != *name));
+            entries.retain(|entry| {
+                !hidden.contains(&entry.path()) && SKIPPED.iter().all(|name| entry.file_name() != *name)
+            });
             entries.sort_by_key(fs::DirEntry::file_name);
             let copy = |entry: fs::DirEntry| {
                 Ok((entry.file_name().into_encoded_bytes(), self.real(&entry.path(), owner, hidden)?))

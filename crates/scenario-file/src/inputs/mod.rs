@@ -1,5 +1,6 @@
 //! All that a scenario reads from its machine, apart from installed files. A bundle carries it.
 
+pub(crate) mod local_data;
 mod local_files;
 mod project;
 
@@ -51,6 +52,11 @@ pub(crate) struct InputFiles {
     /// The same for the commands that work in the project.
     programs: BTreeMap<String, PathBuf>,
     pub(crate) local_files: LocalFiles,
+    /// The paths that the user has asked for, as in the key `copy`.
+    #[serde(skip)]
+    named: Vec<PathBuf>,
+    /// See [`os::inputs::RealSettings::local_data`].
+    pub(crate) local_data: Vec<String>,
     /// By their names in the file.
     pub(crate) images: BTreeMap<String, Image>,
     recordings: BTreeMap<String, Recording>,
@@ -73,6 +79,8 @@ impl InputFiles {
         InputFiles {
             local_files: LocalFiles::of(&folder),
             origin: folder.display().to_string(),
+            named: Vec::new(),
+            local_data: Vec::new(),
             suite: None,
             variables: BTreeMap::new(),
             settings: BTreeMap::new(),
@@ -252,7 +260,11 @@ impl InputFiles {
 
     fn tree_without(&mut self, name: &str, skipped: &[&str]) -> Result<CopiedFiles, Problem> {
         let mut names = vec![name.to_owned()];
+        let hidden = self.below(name).map(|top| self.withhold_below(&top)).unwrap_or_default();
         while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {
+            if hidden.contains(&path) {
+                continue;
+            }
             if path.is_file() {
                 self.add(&next, &path)?;
             } else if next == name || !path.is_symlink() {

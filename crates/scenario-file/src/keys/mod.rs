@@ -170,6 +170,7 @@ impl TopLevelKeys {
     pub(super) fn scope<'a>(&'a self, groups: Vec<&'a str>, inputs: &'a mut InputFiles) -> PlaceholderScope<'a> {
         let own = self.knobs.keys().map(String::as_str).filter(|name| is_plain(name));
         let has_interval = self.clients.as_ref().is_some_and(|(it, _)| it.script.is_given && it.interval.is_given);
+        self.allow_databases(inputs);
         PlaceholderScope {
             groups,
             knobs: own.chain(has_interval.then_some(SCRIPT_INTERVAL_MS)).collect(),
@@ -177,6 +178,11 @@ impl TopLevelKeys {
             is_in_project: inputs.stands_for_project(&table::values(&self.copy)),
             inputs,
         }
+    }
+
+    /// Lets the nodes see the databases that the key `copy` names.
+    pub(super) fn allow_databases(&self, inputs: &mut InputFiles) {
+        inputs.allow_databases(table::values(&self.copy));
     }
 
     /// The number of machines for clients. The commands `setup` and `check` need one, and a suite needs one more.

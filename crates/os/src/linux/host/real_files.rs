@@ -81,11 +81,11 @@ const DESCRIBED_LEN_MAX: usize = 1 << 20;
 
 /// Returns what a node would find at the path of an [`Access::Read`](crate::inputs::Access::Read), or none for a missing file.
 /// A listing is its sorted names, with slashes between them. A checkout changes the modification time of each file, so that is optional.
-pub fn describe_real(path: &str, folders: &[String], has_time: bool) -> Option<Vec<u8>> {
+pub fn describe_real(path: &str, folders: &[String], local_data: &[String], has_time: bool) -> Option<Vec<u8>> {
     // A run by hand leaves caches in the project, which no node sees.
     let is_in_project = from_scenario(path).is_some();
-    let real =
-        RealView::new(&Host, RealSettings { folders: folders.to_vec(), is_in_project, ..RealSettings::default() });
+    let (folders, local_data) = (folders.to_vec(), local_data.to_vec());
+    let real = RealView::new(&Host, RealSettings { folders, local_data, is_in_project, ..RealSettings::default() });
     let root = File { attributes: Attributes::root(), entries: Vec::new(), len: 0, pages: Vec::new() };
     let empty_disk = |real| Files::mount(Mount { files: vec![root], ..Mount::default() }, real);
     Some(match path {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use campaign::shell_quoted;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use programs::launch::local_data::{local_databases, notice};
 use programs::stock::{DiskAssumption, KnownStartFailure, StockDatabase};
 
 use crate::error::Error;
@@ -118,6 +119,12 @@ impl ScenarioDraft {
     pub(super) fn provide(&mut self, name: &str) -> bool {
         let is_source =
             |name: &String| Path::new(name).extension().is_some_and(|end| SOURCES.iter().any(|it| end == *it));
+        // The key `copy` would put the developer's own rows into reports.
+        let path = self.folder().join(name);
+        if local_databases(&path, &[]).contains(&path) {
+            self.warnings.extend(notice(&path).filter(|notice| !self.warnings.contains(notice)));
+            return false;
+        }
         let before = self.copies.len();
         self.copies.insert(name.to_owned());
         // A program fails at its first missing module, and each further one would cost a boot.

@@ -56,7 +56,12 @@ impl RealView {
             (status.st_mtime, status.st_mtime_nsec) = (0, 0);
             return Some(status);
         }
-        self.host.status(&self.resolve(path)).filter(|_| !self.is_leftover(path))
+        let status = self.host.status(&self.resolve(path)).filter(|_| !self.is_leftover(path))?;
+        if self.is_local_data(path) {
+            self.accesses.borrow_mut().push(Access::Withheld(self.resolve(path).into_owned()));
+            return None;
+        }
+        Some(status)
     }
 
     pub fn read_link(&self, path: &str) -> Result<String, Error> {
@@ -73,6 +78,9 @@ impl RealView {
         let mut names = self.names(path);
         if self.settings.is_in_project || self.settings.project.is_some() {
             names.retain(|name| !self.is_leftover(&format!("{path}{name}")));
+        }
+        if !self.settings.local_data.is_empty() {
+            names.retain(|name| !self.is_local_data(&format!("{path}{name}")));
         }
         names
     }
@@ -145,6 +153,11 @@ impl RealView {
                 (_, "target") => self.names(&format!("{path}/")) == ["sim"],
                 (_, name) => LEFTOVERS.contains(&name),
             }
+    }
+
+    fn is_local_data(&self, path: &str) -> bool {
+        let hidden = &self.settings.local_data;
+        !hidden.is_empty() && self.places(path).chain([path.to_owned()]).any(|place| hidden.contains(&place))
     }
 
     fn places(&self, path: &str) -> impl Iterator<Item = String> {
