@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 37] = [
+const RULES: [Rule; 38] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -51,15 +51,17 @@ const RULES: [Rule; 37] = [
         inside: &["raft", "ring", "squall", "wal"],
         outside: Only(&["crc32c", "postcard", "serde"]),
     },
+    // It has the only `unsafe` code in a test of a state machine.
+    Rule { name: "intercept", inside: &[], outside: Only(&[]) },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
-    Rule { name: "sim", inside: &[], outside: Only(&["chacha20", "crc32c", "serde"]) },
+    Rule { name: "sim", inside: &["intercept"], outside: Only(&["chacha20", "crc32c", "serde"]) },
     // Checkers work for any implementation, so they know no core.
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
     // All adapters share this crate, so it knows no core. The loggers are optional.
     Rule { name: "hosting", inside: &["oracle", "sim"], outside: Only(&["log", "slog", "tracing-subscriber"]) },
     Rule { name: "campaign", inside: &["oracle", "sim"], outside: Anything },
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
-    Rule { name: "os", inside: &[], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
+    Rule { name: "os", inside: &["intercept"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
     // It only reads files, and caches its results.
     Rule {
         name: "binary",

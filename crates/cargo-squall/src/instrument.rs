@@ -26,7 +26,7 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 15] = [
+pub const HARNESS: [&str; 16] = [
     "squall",
     "squall-applications",
     "squall-async",
@@ -36,6 +36,7 @@ pub const HARNESS: [&str; 15] = [
     "squall-decoders",
     "squall-history",
     "squall-hosting",
+    "squall-intercept",
     "squall-oracle",
     "squall-os",
     "squall-programs",

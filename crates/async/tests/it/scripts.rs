@@ -387,3 +387,14 @@ fn closure_sees_the_facts_of_nodes_without_a_script() {
     passes(&fixed);
     fails(&broken, "broken::few", Some(&fixed));
 }
+
+#[test]
+fn script_reads_virtual_time_from_the_standard_library() {
+    let program = squall_async::blocking_program("timed", |_| std::thread::sleep(Duration::MAX)).nodes(1..=1);
+    let timed = program.script(|sim| {
+        let started = std::time::Instant::now();
+        sim.run(Duration::from_secs(7));
+        assert_eq!(started.elapsed(), Duration::from_secs(7));
+    });
+    timed.build().try_check([1]).unwrap();
+}

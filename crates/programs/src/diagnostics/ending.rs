@@ -91,6 +91,7 @@ pub fn frames_of_program(backtrace: &str) -> String {
     let runtime = [" tokio::", "/tokio-1.", " std::", " core::", " <core::", "at /rustc/", "__rust_try"];
     while frames.pop_if(|frame| is_in(frame, &runtime)).is_some() {}
     let kernel = [" os::linux::", "/src/linux/calls/", "/src/linux/entry/traps.rs"];
+    let kernel = [kernel, [" intercept::functions", "/crates/intercept/src/", "/squall-intercept-"]].concat();
     let start = frames.iter().rposition(|frame| is_in(frame, &kernel)).map_or(0, |last| last + 1);
     // The engine needs the mark at the end of a panic's own frames.
     let is_noise = |frame: &str| is_in(frame, &[" std::sys::", " <unknown>"]) && !frame.contains("short_backtrace");

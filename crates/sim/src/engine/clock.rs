@@ -1,6 +1,9 @@
 //! The clocks of one machine. The monotonic clock has its own rate, and the wall clock can jump.
 
-use crate::case::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S};
+use intercept::Clocks;
+
+use crate::case::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_S};
+use crate::case::model::Case;
 use crate::vocabulary::{PPM, Time};
 
 const SECOND_NS: i64 = 1_000_000_000;
@@ -16,6 +19,7 @@ pub(crate) struct Clock {
     /// The last change of the rate, in the world's time and in the clock's own time.
     set_at: Time,
     shown_then: Time,
+    booted_at: Time,
     rate_error_ppm: i32,
     wall_offset_ns: i64,
     wall_offset_min_ns: i64,
@@ -25,13 +29,19 @@ impl Clock {
     pub(crate) const RIGHT: Clock = Clock {
         set_at: Time::ZERO,
         shown_then: Time::ZERO,
+        booted_at: Time::ZERO,
         rate_error_ppm: 0,
         wall_offset_ns: 0,
         wall_offset_min_ns: i64::MIN,
     };
 
+    /// Returns a right clock for the run of a case.
+    pub(crate) fn of(case: &Case) -> Clock {
+        case.knob_if_on(DATE_S).map_or(Clock::RIGHT, Clock::at_date)
+    }
+
     /// Returns a right clock of a run that begins so many seconds after 1970.
-    pub(crate) fn at_date(date_s: u64) -> Clock {
+    fn at_date(date_s: u64) -> Clock {
         let offset_ns = |date_s: u64| (date_s as i64 - DATE_DEFAULT_S as i64) * SECOND_NS;
         let earliest_s = date_s.saturating_sub(DATE_LAG_MAX_S);
         Clock { wall_offset_ns: offset_ns(date_s), wall_offset_min_ns: offset_ns(earliest_s), ..Clock::RIGHT }
@@ -41,6 +51,16 @@ impl Clock {
     pub(crate) fn boot(&mut self, now: Time) {
         self.set_at = now;
         self.shown_then = Time::ZERO;
+        self.booted_at = now;
+    }
+
+    /// Lets the clocks of the standard library show the time of these at `now`.
+    ///
+    /// Their monotonic time does not restart at a boot, so that a property can ask for the age of a time that any node has read.
+    #[inline(always)]
+    pub(crate) fn publish(&self, now: Time) {
+        let monotonic = self.monotonic(now).plus_nanos(self.booted_at.as_nanos());
+        intercept::set_clocks(Clocks { monotonic_ns: monotonic.as_nanos(), wall_ns: self.wall(now).as_nanos() });
     }
 
     pub(crate) fn set_rate(&mut self, now: Time, rate_error_ppm: i32) {

@@ -3,11 +3,14 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use intercept::VirtualTime;
+
 use crate::case::fit::CaseError;
 use crate::case::labels::{ASSERTION_PREFIX, RESTARTS};
 use crate::case::model::{Case, Learned};
 use crate::case::parts::FaultKind;
-use crate::case::spec::Spec;
+use crate::case::spec::{Spec, is_hosted};
+use crate::engine::clock::Clock;
 use crate::engine::halt::HALTED;
 use crate::engine::learning::{is_asked, settle};
 use crate::engine::outcome::{Activity, End, Outcome};
@@ -108,12 +111,15 @@ impl<T: Types> System<T> {
         disks: &mut FoundDisks,
     ) -> Result<Outcome, CaseError> {
         panics::watch(options.backtrace.is_some());
+        // A hosted program has its virtual time in another process, and the code that drives it needs real time for its limits.
+        let _time = VirtualTime::enabled(!is_hosted(&self.spec));
+        Clock::of(case).publish(Time::ZERO);
         let mut world = World::with_context(self, case, context.clone())?;
         prepare(world.state_mut(), options);
         world.state_mut().found_disks = disks.is_some().then(Vec::new);
         let probe = context.get::<Probe>();
         if let Some(script) = context.get_ref::<ScriptFn>() {
-            script.run(&mut world, &mut |state| after_step(state, options, probe.as_deref()));
+            script.run(&mut world, Clock::of(case), &mut |state| after_step(state, options, probe.as_deref()));
             // The shrinker sets this by the heal of the case, which a script does not use.
             options.until_heal = false;
         }
@@ -263,6 +269,8 @@ fn show_disks(disks: &FoundDisks, show: &mut ShowDisk<'_>) {
 }
 
 fn pass_records(state: &mut State, trace: &mut dyn FnMut(&Record)) {
+    // The reader of a trace is no part of the run.
+    let _time = VirtualTime::enabled(false);
     state.observer.take_records().iter().for_each(trace);
 }
 

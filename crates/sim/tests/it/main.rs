@@ -19,6 +19,7 @@
 //! | `trigger` | items that strike within a step |
 //! | `aimed` | items that wait for disk requests, and their share in fresh seeds |
 //! | `clocks` | wrong clocks |
+//! | `real_world` | the clocks of the standard library, and threads |
 //! | `partition` | delivery during partitions |
 //! | `fault_kinds` | every fault kind strikes, and is documented |
 //! | `heal` | the core, frozen nodes, liveness properties |
@@ -61,6 +62,7 @@ mod misreads;
 mod network_faults;
 mod partition;
 mod pause;
+mod real_world;
 mod replay;
 mod rig;
 mod sessions;

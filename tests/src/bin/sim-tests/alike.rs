@@ -3,6 +3,7 @@
 //!
 //! `ENDLESS=N` makes one seed of N take hours, `KILL=N` kills the process in run N, and `EXECUTABLES` gives it the reports of executables.
 //! `SIGNAL=N` sends `SIGTERM` in run N, from which on each run takes hours. The seed `WAITS` passes, once two other runs have begun.
+#![expect(clippy::disallowed_methods, reason = "variables stand for changes of the code, and runs must take real time")]
 
 use std::env;
 use std::process::{self, Command, ExitCode};
@@ -25,7 +26,6 @@ pub(super) fn main() -> ExitCode {
     campaign::cli::main("alike", &[scenario.build()], env::args_os().skip(1))
 }
 
-#[expect(clippy::disallowed_methods, reason = "the variables stand for changes of the code")]
 fn variable(name: &str) -> Option<u64> {
     env::var(name).ok().map(|value| value.parse().expect("a number"))
 }
@@ -48,7 +48,7 @@ impl Process for Sleeper {
     fn on_message(&mut self, _: NodeId, _: Message, _: &mut Io<'_, Election>) {}
 
     fn on_deadline(&mut self, io: &mut Io<'_, Election>) {
-        thread::park_timeout(STEP);
+        thread::sleep(STEP);
         self.wakes_at = Some(io.now() + STEP);
     }
 
@@ -77,7 +77,7 @@ impl Checker<Election> for Reader {
         }
         self.waits = variable("WAITS") == Some(case.seed.0);
         while self.waits && RUNS.load(Ordering::Relaxed) < 3 {
-            thread::park_timeout(STEP);
+            thread::sleep(STEP);
         }
         println!("run {}", case.seed);
         self.proof = case.seed.0.to_le_bytes().map(|byte| char::from(b'g' + byte % 20)).into_iter().collect();

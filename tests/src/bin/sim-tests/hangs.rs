@@ -1,5 +1,6 @@
 //! A campaign with an endless step in hosted code, and a watchdog with a short limit. With an argument, the step ends after
 //! five times the limit.
+#![expect(clippy::disallowed_methods, reason = "these runs must take real time")]
 
 use std::env;
 use std::sync::atomic::AtomicBool;
@@ -41,7 +42,7 @@ impl Process for Stuck {
 
     fn boot(_: &mut Io<'_, Silence>) -> Result<Stuck, Refusal> {
         if env::args().len() > 1 {
-            thread::park_timeout(5 * LIMIT);
+            thread::sleep(5 * LIMIT);
             return Ok(Stuck);
         }
         loop {

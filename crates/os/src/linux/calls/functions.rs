@@ -158,9 +158,24 @@ macro_rules! original {
     }};
 }
 
+#[used]
+#[unsafe(link_section = ".init_array.00000")]
+static BEFORE_MAIN: extern "C" fn() = take_over_from_intercept;
+
+/// The crate `intercept` defines these functions, because tests of state machines do not link this crate.
+extern "C" fn take_over_from_intercept() {
+    use intercept::functions::{CLOCK_GETTIME, GETTIMEOFDAY, PTHREAD_CREATE, TIME};
+    // SAFETY: each function has the signature and the contract of its namesake in libc.
+    unsafe {
+        CLOCK_GETTIME.redirect(clock_gettime as *const ());
+        GETTIMEOFDAY.redirect(gettimeofday as *const ());
+        TIME.redirect(time as *const ());
+        PTHREAD_CREATE.redirect(pthread_create as *const ());
+    }
+}
+
 // These clocks are read without a system call.
 
-#[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int {
     if role() == Role::Stranger {
         tuning::undo();
@@ -170,7 +185,6 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_i
     unsafe { call(libc::SYS_clock_gettime, &[clock as usize, time as usize]) as c_int }
 }
 
-#[unsafe(no_mangle)]
 unsafe extern "C" fn gettimeofday(time: *mut timeval, zone: *mut c_void) -> c_int {
     if !is_inside() {
         tuning::undo();
@@ -180,7 +194,6 @@ unsafe extern "C" fn gettimeofday(time: *mut timeval, zone: *mut c_void) -> c_in
     unsafe { call(libc::SYS_gettimeofday, &[time as usize, zone as usize]) as c_int }
 }
 
-#[unsafe(no_mangle)]
 unsafe extern "C" fn time(seconds: *mut time_t) -> time_t {
     if !is_inside() {
         return original!(time: fn(seconds: *mut time_t) -> time_t);
@@ -208,7 +221,6 @@ extern "C" fn begin_first(argument: *mut c_void) -> *mut c_void {
     FIRST.get().expect("`pthread_create` has set it")(argument)
 }
 
-#[unsafe(no_mangle)]
 unsafe extern "C" fn pthread_create(
     thread: *mut pthread_t,
     attributes: *const pthread_attr_t,

@@ -6,7 +6,10 @@ use std::any::Any;
 use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe, Location};
 
+use intercept::VirtualTime;
+
 use crate::case::labels::SCRIPT;
+use crate::engine::clock::Clock;
 use crate::engine::panics::{self, Panicked};
 use crate::engine::process::script::ScriptStep;
 use crate::engine::system::Types;
@@ -20,6 +23,10 @@ use crate::vocabulary::{NodeId, Time};
 pub(super) struct Driver<'a> {
     world: &'a mut (dyn Scripted + 'static),
     after_step: &'a mut dyn FnMut(&mut State),
+    /// The clocks of the script, which no fault changes.
+    clock: Clock,
+    /// Whether the engine runs on virtual time. The script always does.
+    is_engine_virtual: bool,
     /// The nodes that the script has asked for by id since the last step. They are the evidence of its failure.
     pub(super) named: &'a RefCell<Vec<NodeId>>,
 }
@@ -86,10 +93,15 @@ impl Driver<'_> {
     pub(super) fn run(
         script: &dyn Fn(Driver<'_>),
         world: &mut (dyn Scripted + 'static),
+        clock: Clock,
         after_step: &mut dyn FnMut(&mut State),
     ) {
         let named = &RefCell::default();
-        let Err(payload) = panics::catch_payload(|| script(Driver { world, after_step, named })) else { return };
+        let result = panics::catch_payload(|| {
+            let time = VirtualTime::enabled(true);
+            script(Driver { world, after_step, clock, is_engine_virtual: time.was_enabled(), named });
+        });
+        let Err(payload) = result else { return };
         let exit = payload.downcast().map(|exit| *exit).unwrap_or_else(|payload| {
             let Panicked { file, line, message, .. } = panics::panicked(payload.as_ref());
             Exit::Failed { class: Class::Safety, place: format!("{file}:{line}"), message }
@@ -165,8 +177,10 @@ impl Driver<'_> {
     fn enter<T>(&mut self, action: impl FnOnce(&mut (dyn Scripted + 'static)) -> T) -> T {
         self.named.borrow_mut().clear();
         let step = AssertUnwindSafe(|| {
+            let _time = VirtualTime::enabled(self.is_engine_virtual);
             let result = action(self.world);
             (self.after_step)(self.world.state_mut());
+            self.clock.publish(self.world().now());
             result
         });
         match panics::as_engine(|| panic::catch_unwind(step)) {

@@ -13,6 +13,7 @@ pub use self::calls::ScriptedCall;
 pub use self::driver::place_of;
 use self::driver::{Driver, Scripted};
 pub use self::messages::InFlight;
+use super::clock::Clock;
 use super::process::script::ScriptStep;
 use super::process::{MessageOf, Process};
 use super::world::State;
@@ -231,7 +232,12 @@ impl ScriptFn {
     }
 
     /// Runs the script to its end, or to the first violation. `after_step` serves the trace and the watchdog.
-    pub(crate) fn run(&self, world: &mut (dyn Scripted + 'static), after_step: &mut dyn FnMut(&mut State)) {
-        Driver::run(&self.0, world, after_step);
+    pub(crate) fn run(
+        &self,
+        world: &mut (dyn Scripted + 'static),
+        clock: Clock,
+        after_step: &mut dyn FnMut(&mut State),
+    ) {
+        Driver::run(&self.0, world, clock, after_step);
     }
 }

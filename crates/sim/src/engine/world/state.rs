@@ -10,7 +10,7 @@ use super::disk::DiskChances;
 use super::lines::Lines;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Waiting, Which};
-use crate::case::knobs::{DATE_S, FINISH_NS};
+use crate::case::knobs::FINISH_NS;
 use crate::case::model::{Case, Cue, Moment};
 use crate::case::operator::Membership;
 use crate::case::parts::{FaultKind, FaultKinds, Harm, ItemOutcome};
@@ -481,7 +481,7 @@ impl Host {
             called_at: Time::ZERO,
             wanted: Time::MAX,
             service: Service::Down,
-            clock: case.knob_if_on(DATE_S).map_or(Clock::RIGHT, Clock::at_date),
+            clock: Clock::of(case),
             busy_until: Time::ZERO,
             inbox: VecDeque::new(),
             ready_queued: false,

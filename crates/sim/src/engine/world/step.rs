@@ -10,6 +10,7 @@ use crate::engine::panics;
 use crate::engine::process::{Bytes, Cluster, Effect, Effects, HostState, Io, Process, Rare, Signal, Stop};
 use crate::engine::system::Types;
 use crate::event::{self, Event};
+use crate::judge::claim::Mistake;
 use crate::judge::survival::Service;
 use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
 
@@ -157,6 +158,7 @@ impl<S: Types> World<S> {
         }
         let (event, breaks) = (self.state.observer.step.number, self.state.breaks());
         let (host, process) = (&mut self.state.hosts[slot], &mut self.residents[slot].process);
+        host.clock.publish(self.state.observer.step.time);
         let mut io = Io {
             now: host.clock.monotonic(self.state.observer.step.time),
             clock: (&host.clock, self.state.observer.step.time),
@@ -175,6 +177,9 @@ impl<S: Types> World<S> {
                 crate::sim_break(event);
             }
             input(process, &mut io)?;
+            if intercept::has_started_thread() {
+                refuse_thread(io.id());
+            }
             Ok(process.next_deadline(io.host).unwrap_or(Time::MAX))
         })
     }
@@ -326,6 +331,14 @@ fn described<'a, M>(input: Input, flights: &'a Flights<M>, cluster: &Cluster) ->
         Input::Link(peer, state) => event::Input::Link { with: cluster.id(peer), state },
         Input::Signal(_) => unreachable!("a signal never waits in an inbox"),
     }
+}
+
+/// A thread would run on real time, and go on after the crash of its node.
+#[cold]
+fn refuse_thread(id: NodeId) -> ! {
+    panics::refuse(Mistake::InTest(format!(
+        "{id} has started a thread, which runs outside of the simulation: use a timer, or test this code as a program of `squall-async`"
+    )))
 }
 
 #[cold]
