@@ -140,7 +140,7 @@ mod template;
 mod triage;
 mod view;
 
-pub use check::{CheckError, SeedRun};
+pub use check::{CheckError, SeedRun, skip_test};
 pub use corpus::{Unreadable, read as read_case};
 pub use environment::date::{WrongDate, parse as parse_date, resolve as resolve_date};
 pub use environment::wall::Stopwatch;

@@ -1,7 +1,10 @@
 //! `Scenario::check`: runs the pipeline inside an ordinary `#[test]`, and prints its verdict.
 
+mod mentions;
 mod printer;
 mod seeds;
+mod skip;
+mod unclaimed;
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -17,6 +20,7 @@ use sim::{Case, Checks, End, Expansion, Process, Seed, Survival};
 use self::printer::Test;
 use self::seeds::trace_of;
 pub use self::seeds::{CheckError, SeedRun};
+pub use self::skip::skip_test;
 use crate::environment::cores::Cores;
 use crate::environment::file::FileError;
 use crate::environment::outputs::{self, Form, Output, note_input};
@@ -62,13 +66,9 @@ impl Scenario {
             return;
         }
         match check(self, test) {
-            Ok(line) => println!("{line}"),
-            Err(Red(message)) => {
-                // `panic!` would print a line of its own and a hint about backtraces around the message.
-                eprintln!("{message}");
-                let payload: Box<dyn Any + Send> = Box::new(message);
-                panic::resume_unwind(payload);
-            }
+            Ok(Some(line)) => println!("{line}"),
+            Ok(None) => {}
+            Err(red) => red.fail(),
         }
     }
 }
@@ -96,6 +96,13 @@ where
 struct Red(String);
 
 impl Red {
+    /// Ends the test. `panic!` would print a line of its own and a hint about backtraces around the message.
+    fn fail(self) -> ! {
+        eprintln!("{}", self.0);
+        let payload: Box<dyn Any + Send> = Box::new(self.0);
+        panic::resume_unwind(payload)
+    }
+
     /// Names the variable behind an error.
     fn of(variable: &str, error: impl Error) -> Red {
         Red(format!("sim: {variable}: {error}"))
@@ -120,9 +127,10 @@ impl From<&Problem> for Red {
     }
 }
 
-/// Returns the last lines of a passed test.
+/// Returns the last lines of a passed test, or `None` if `SIM_CASE` selects another scenario.
 #[expect(clippy::disallowed_methods, reason = "cargo passes the name of the tested package in a variable")]
-fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
+fn check(scenario: &Scenario, name: Option<String>) -> Result<Option<String>, Red> {
+    unclaimed::claim(scenario.name());
     let settings = &Settings::from_env()?;
     let place = &Place::find(settings.dir.as_deref())?;
     catches_panics()?;
@@ -154,11 +162,26 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     };
     let check = Check { scenario, settings, test, pipeline };
     let line = match &settings.only {
-        Only::Everything => return check.run_everything(),
-        Only::Case(path) => check.run_case(&place.resolve(path)),
+        Only::Everything => {
+            let lines = check.run_everything()?;
+            unclaimed::warn_at_end(place, scenario.name(), test.name.as_ref().map(|_| &*pipeline.finder));
+            return Ok(Some(lines));
+        }
+        Only::Case(path) => {
+            let path = place.resolve(path);
+            let stored = corpus::read(&path).map_err(|unreadable| Red::of("SIM_CASE", unreadable))?;
+            let (own, other) = (scenario.name(), &stored.case.scenario);
+            if own != other {
+                let line = inert(&format!("{own}: skipped, because SIM_CASE is a case of scenario `{other}`\n"));
+                // Test runners hide the output of `println!` if the test passes, and perhaps no test runs this case.
+                let _ = io::Write::write_all(&mut io::stdout(), line.as_bytes());
+                return Ok(None);
+            }
+            check.run_case(&path, stored)
+        }
         Only::Seed(seed) => check.run_seed(*seed),
     };
-    Ok(format!("{}: {}", scenario.name(), line?))
+    Ok(Some(format!("{}: {}", scenario.name(), line?)))
 }
 
 struct Check<'a> {
@@ -226,11 +249,7 @@ impl Check<'_> {
         Ok(format!("{line}\n{headline}\n{tested}\n{left}\n{repeat}").trim_start_matches('\n').to_owned())
     }
 
-    fn run_case(&self, path: &Path) -> Result<String, Red> {
-        let mut stored = corpus::read(path).map_err(|unreadable| Red::of("SIM_CASE", unreadable))?;
-        if stored.case.scenario != self.scenario.name() {
-            return Ok(format!("skipped, because SIM_CASE is a case of scenario `{}`", stored.case.scenario));
-        }
+    fn run_case(&self, path: &Path, mut stored: StoredCase) -> Result<String, Red> {
         self.pipeline.runs(self.scenario).adapt_knobs(&mut stored.case);
         if let Some(line) = self.inspect(&stored, &self.test.replay_case(path, &BTreeSet::new()))? {
             return Ok(line);

@@ -81,7 +81,6 @@ pub fn delayed_tests_of(path: &Path) -> Option<Vec<String>> {
 }
 
 /// Whether a file is a case of an older format.
-#[cfg(feature = "cli")]
 pub(crate) fn has_older_format(path: &Path) -> bool {
     let header = fs::read(path).ok().and_then(|text| serde_json::from_slice::<Header>(&text).ok());
     header.is_some_and(|header| header.format < CASE_FORMAT)
@@ -262,7 +261,6 @@ pub fn list(directory: &Path, scenario: &str) -> io::Result<Vec<PathBuf>> {
 ///
 /// # Errors
 /// Returns the error of the file system.
-#[cfg(feature = "cli")]
 pub fn list_all(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths = list(directory, "")?;
     if directory.is_dir() {

@@ -150,6 +150,12 @@ impl Variables<'_> {
     }
 }
 
+/// Whether the variable `CI` is set.
+#[expect(clippy::disallowed_methods, reason = "the variable changes no run")]
+pub(crate) fn is_ci() -> bool {
+    Variables(&|name| std::env::var_os(name)).path("CI").is_some()
+}
+
 /// Whether `RUST_BACKTRACE` asks for backtraces. The rule is that of the standard library.
 #[expect(clippy::disallowed_methods, reason = "the variable changes only a report")]
 pub(crate) fn wants_backtraces() -> bool {

@@ -1,4 +1,4 @@
-//! The stored case of a state machine outlasts an edit that only moves its bug.
+//! The stored case of a state machine outlasts an edit that only moves its bug, and a new name of its scenario does not hide it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -67,16 +67,20 @@ impl Actor for Voter {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "the variable selects the version in a copy of a test")]
+fn election(name: &str, first_ms: u64) -> campaign::Scenario {
+    campaign::scenario::<Voter>(name)
+        .config(Version { first_timeout: Duration::from_millis(first_ms), syncs: env::var_os("SYNCS").is_some() })
+        .survival(AllReturn)
+        .each_fact("one_leader", |new, earlier| earlier.iter().all(|it| it.fact != new.fact || it.node == new.node))
+        .build()
+}
+
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the variables mark the copies of this test, and their versions")]
 fn another_timeout_hides_no_bug_and_the_fix_passes() {
     if let Ok(first_ms) = env::var("FIRST_MS") {
-        let first_timeout = Duration::from_millis(first_ms.parse().unwrap());
-        return campaign::scenario::<Voter>("election")
-            .config(Version { first_timeout, syncs: env::var_os("SYNCS").is_some() })
-            .survival(AllReturn)
-            .each_fact("one_leader", |new, earlier| earlier.iter().all(|it| it.fact != new.fact || it.node == new.node))
-            .check();
+        return election("election", first_ms.parse().unwrap()).check();
     }
     let (folder, program) = (Folder::with(""), env::current_exe().unwrap());
     let test = format!("'{}' {} --exact --nocapture", program.display(), thread::current().name().unwrap());
@@ -84,4 +88,31 @@ fn another_timeout_hides_no_bug_and_the_fix_passes() {
     let stored = format!("SIM_CASE=$(ls sim-seeds/election/*.json) {test}");
     folder.run(&format!("FIRST_MS=120 {stored}")).shows(101, "fails with the same property");
     folder.run(&format!("FIRST_MS=120 SYNCS=1 {stored}")).shows(0, ".json passed");
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the variables mark the copies of this test, and their versions")]
+fn test_names_the_cases_of_a_scenario_that_is_gone() {
+    if let Ok(names) = env::var("NAMES") {
+        return names.split(' ').for_each(|name| election(name, 50).check());
+    }
+    let (folder, program) = (Folder::with(""), env::current_exe().unwrap());
+    let test = format!("SIM_JOBS=1 '{}' {} --exact", program.display(), thread::current().name().unwrap());
+    folder.run(&format!("NAMES=old SIM_BASE=4 SIM_SHRINK=0 {test}")).shows(101, "");
+    let warns = |source: &str, names: &str| {
+        folder.write("test.rs", source);
+        let ended = folder.run(&format!("NAMES='{names}' SYNCS=1 SIM_SEEDS=5 {test}"));
+        ended.shows(0, "1 passed");
+        let (_, warning) = ended.text.split_once("sim: warning: sim-seeds/old: ")?;
+        warning.lines().next().map(str::to_owned)
+    };
+    let (possible, declared) = (r#"const NAME: &str = "old";"#, r#"scenario::<Voter>("old")"#);
+    let renamed = warns(possible, "new").unwrap();
+    assert!(renamed.ends_with("_gone no longer checks the scenario `old`, so 1 case never runs"), "{renamed}");
+    assert_eq!([warns("", "new old"), warns(declared, "new")], [None, None]);
+
+    folder.run(r#"sed -i 's/"by": ".*"/"by": "fuzz"/' sim-seeds/old/*.json"#).shows(0, "");
+    assert_eq!(warns("", "new").unwrap(), "no Rust source names the scenario `old`, so 1 case never runs");
+    assert_eq!(warns(possible, "new"), None);
+    folder.run(&format!("NAMES=new SIM_CASE=$(ls sim-seeds/old/*.json) {test}")).shows(0, "new: skipped, because");
 }
