@@ -156,6 +156,9 @@ pub fn is_inside() -> bool {
 /// Does nothing.
 pub fn tell(_: &[u8]) {}
 
+/// Does nothing, because no node runs.
+pub fn watch_captures<'a, F: ?Sized + 'a>(_: impl IntoIterator<Item = &'a F>) {}
+
 /// Only calls the function.
 pub fn watch_panics<T>(_: Vec<String>, main: impl FnOnce() -> T) -> T {
     main()

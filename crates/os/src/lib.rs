@@ -56,7 +56,7 @@ pub use platform::{
 };
 pub use platform::{
     arguments, call_name, cannot_start, copy_of_program, describe_real, exec, has_disk_error, host_limits,
-    is_instrumented, start_with, variables,
+    is_instrumented, start_with, variables, watch_captures,
 };
 
 /// The most arguments of a node, without the name of its program.

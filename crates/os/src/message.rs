@@ -523,6 +523,8 @@ pub enum Output {
     Stacks(Vec<ThreadStack>),
     /// For the first time since the last [`Input::Delay`], a thread has waited, or has woken or started another one.
     Scheduled,
+    /// A linked program has changed a value that the closure of a node or a client has captured.
+    ChangedCapture,
 }
 
 /// Whether a signal is `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` or `SIGSYS`. No parent ends a healthy child by one of these.

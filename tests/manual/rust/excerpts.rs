@@ -242,6 +242,22 @@ mod programs {
             .check();
     }
 
+    fn observations() {
+        #[derive(Clone, Debug, Hash, PartialEq, Serialize, Deserialize)]
+        struct Leads(u64);
+        impl Fact for Leads {}
+
+        // The node calls `fact(&Leads(term))` when it wins an election.
+        program("election", node)
+            .scenario(|builder| {
+                builder.each_fact("one_leader", |new, earlier| {
+                    let Some(leads) = new.fact.read::<Leads>() else { return true };
+                    earlier.iter().all(|old| old.node == new.node || old.fact.read().as_ref() != Some(&leads))
+                })
+            })
+            .check();
+    }
+
     fn start() {
         let db = Group::executable("db", 1..=1, "/opt/db/bin/db")
             .setup(|_| Setup::new().args(["serve", "/data"]))

@@ -8,6 +8,7 @@ mod answers;
 mod arranged;
 mod assertions;
 mod builder;
+mod captures;
 mod causes;
 mod choices;
 mod clocks;

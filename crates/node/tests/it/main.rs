@@ -5,7 +5,9 @@
 mod bad_input;
 mod commands;
 mod faults;
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod hosted;
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod journal;
 mod operations;
 mod preconditions;

@@ -1,7 +1,6 @@
 //! The builder for a hosted program.
 
 use std::ffi::OsStr;
-use std::io::{self, Write};
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
 use std::panic::Location;
@@ -11,7 +10,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by};
+use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by, skip_test};
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
 use oracle::linearizability::Model;
@@ -61,10 +60,12 @@ const CLIENT_SCRIPT_MAX: Duration = Duration::from_secs(300);
 const ONE_CLIENT: &str =
     "expected either `clients` or `client_script`: for several clients, use `clients` and `script`";
 
+type LinkedFn = dyn Fn(ProgramContext) -> Exit + Send + Sync;
+
 /// What a process runs.
 pub(crate) enum EntryPoint {
     /// A function, which returns why it has ended.
-    Linked(Box<dyn Fn(ProgramContext) -> Exit + Send + Sync>),
+    Linked(Box<LinkedFn>),
     Executable(PathBuf),
     /// Nothing, unless its set-up names an executable.
     Idle,
@@ -497,7 +498,8 @@ where
         self.scenario(boxed).build_boxed()
     }
 
-    /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it only prints a line.
+    /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it prints that it skips the
+    /// test, or fails if the variable `CI` is set.
     ///
     /// This runs the test. [`checker`](Self::checker) only adds a property to it.
     ///
@@ -585,10 +587,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let layout = self.layout.clone();
         let scenario = self.build_boxed();
         if !os::IS_SUPPORTED {
-            let name = scenario.name();
-            let advice = os::OTHER_MACHINES;
-            // A test runner would hide the line of `eprintln!`, because the test passes.
-            let _ = writeln!(io::stderr(), "{name}: SKIPPED, because only Linux on x86-64 can run it; {advice}");
+            skip_test(scenario.name(), &format!("only Linux on x86-64 can run it; {}", os::OTHER_MACHINES));
         } else if nurseries::program_of_copy().is_none() {
             if layout.has_groups() {
                 // Reports name nodes by their ids. A test runner shows this line above that of a failure.
@@ -608,11 +607,16 @@ impl EntryPoints {
         self.all().filter_map(|main| if let EntryPoint::Executable(path) = main { Some(path) } else { None })
     }
 
+    fn closures(&self) -> impl Iterator<Item = &LinkedFn> {
+        self.all().filter_map(|main| if let EntryPoint::Linked(function) = main { Some(&**function) } else { None })
+    }
+
     fn capture_values(&self) -> bool {
-        self.all().any(|main| matches!(main, EntryPoint::Linked(function) if size_of_val(&**function) > 0))
+        self.closures().any(|closure| size_of_val(closure) > 0)
     }
 
     fn serve(self) {
+        os::watch_captures(self.closures());
         os::serve(Box::new(|boot_arguments| {
             self.run(postcard::from_bytes(&boot_arguments).expect("the engine sends `BootArguments`"))
         }));

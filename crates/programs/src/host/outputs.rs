@@ -3,7 +3,7 @@
 use os::disk::DiskOutput;
 use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
 use os::shared::Act;
-use sim::{Io, NodeId, Obstacle, OperationId, Process, Remark, interned, set_unserved};
+use sim::{Io, Mistake, NodeId, Obstacle, OperationId, Process, Remark, interned, set_unserved};
 
 use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;
@@ -19,6 +19,10 @@ use crate::vocabulary::wire::{self, PacketDestination};
 
 /// The exit code of a shell or a container whose program is missing.
 const NOT_FOUND: u8 = 127;
+
+const CHANGED_CAPTURE: &str = "has changed a value that its closure captures, such as an `Arc<Mutex<_>>`. Each process has a private \
+                               copy, so neither the other nodes nor the test see that change: report observations with `fact` and \
+                               check them with `each_fact`, or create the value inside the closure";
 
 impl Hosted {
     pub(super) fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
@@ -144,6 +148,7 @@ impl Hosted {
                 self.printed.rescue(io);
                 give_up(&limit, &way_out, &self.backtrace());
             }
+            Output::ChangedCapture => sim::refuse(Mistake::InTest(format!("{} {CHANGED_CAPTURE}", io.id()))),
             Output::Deadlocked { waits, identity } => {
                 self.printed.rescue(io);
                 if sim::takes_notes() {

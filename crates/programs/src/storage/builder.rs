@@ -137,7 +137,8 @@ impl<K: Checks<Vocabulary>> CrashTest<K> {
         self.judged().build()
     }
 
-    /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it only prints a line.
+    /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it prints that it skips the
+    /// test, or fails if the variable `CI` is set.
     ///
     /// # Panics
     /// Panics if the check fails.

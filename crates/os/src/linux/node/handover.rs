@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 
 use super::state::{Role, move_to, place, role, set_role, with};
-use super::{forks, questions, stacks};
+use super::{captures, forks, questions, stacks};
 use crate::linux::host::memory::Turn;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::process::threads::ThreadId;
@@ -21,6 +21,10 @@ pub fn exchange(is_busy: bool) -> bool {
             mappings::take_stores(kernel);
             if kernel.breakpoints.covers {
                 questions::tell_entered();
+            }
+            if platform().shares_runtime() && captures::has_changed() {
+                // It comes first, because a panic in the same step can be its consequence.
+                kernel.machine.base.outputs.insert(0, Output::ChangedCapture);
             }
             let answer = Answer { pause: kernel.pause(is_busy), monotonic_ns: kernel.machine.base.now() };
             let [sent, step] = &mut *BUFFERS.lock().unwrap_or_else(PoisonError::into_inner);

@@ -11,12 +11,14 @@
 //! | `scheduling` | the points at which another thread can run: calls, probes and waits |
 //! | `failure` | the end of a program by a mistake of its own, or at a limit of the harness |
 //! | `handover` | the exchange with the engine |
+//! | `captures` | notices a program that changes a value which its closure has captured |
 //! | `stacks` | the stacks of an executable's threads, for a report |
 //! | `questions` | the questions about machine code, in the middle of a step |
 //! | `forks` | the copies of the process for snapshots |
 //! | `state` | the kernel, and the role of each thread |
 
 mod boot;
+pub mod captures;
 mod exit;
 mod failure;
 pub mod forks;
