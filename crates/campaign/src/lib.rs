@@ -184,8 +184,8 @@ pub use scenario::{
     scenario, settled_by,
 };
 pub use secrets::{
-    MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_public, note_variable, secrets_of_command,
-    secrets_of_variable,
+    MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_given, note_private, note_public,
+    note_recorded, note_test, note_variable, private_parts, random_parts, secrets_of_command, secrets_of_variable,
 };
 pub use story::Clues;
 pub use sweep::calm_case;

@@ -22,6 +22,35 @@ pub(crate) fn of_plain(line: &str) -> String {
     template.trim_start().to_owned()
 }
 
+/// Keeps the letters before the first digit of each word: `n5 voted at 5.184s` becomes `n# voted at #`.
+pub(crate) fn without_numbers(text: &str) -> String {
+    let mut sentence = String::new();
+    let mut word = String::new();
+    let mut characters = text.chars().peekable();
+    while let Some(character) = characters.next() {
+        // `5.241s` is one word. A point without a following digit ends a sentence.
+        let point = character == '.' && !word.is_empty() && characters.peek().is_some_and(char::is_ascii_digit);
+        if character.is_alphanumeric() || character == '_' || point {
+            word.push(character);
+        } else {
+            sentence.push_str(&placeholder(&word));
+            word.clear();
+            sentence.push(character);
+        }
+    }
+    sentence.push_str(&placeholder(&word));
+    sentence
+}
+
+fn placeholder(word: &str) -> String {
+    let hash = word.len() >= 8 && word.chars().all(|character| character.is_ascii_hexdigit());
+    match word.find(|character: char| character.is_ascii_digit()) {
+        Some(_) if hash => "#".to_owned(),
+        Some(first) => format!("{}#", &word[..first]),
+        None => word.to_owned(),
+    }
+}
+
 fn varies(word: &str) -> bool {
     word.bytes().any(|byte| byte.is_ascii_digit())
         || (word.len() >= HASH_DIGITS_MIN && word.bytes().all(|byte| byte.is_ascii_hexdigit()))

@@ -143,6 +143,7 @@ fn describe(
     set_aside: Vec<CalmFailure>,
 ) -> CalmTests {
     let failures = calm_failures(calm, outcome.time);
+    calm.periods.iter().flatten().for_each(|name| campaign::note_test(name));
     // `pytest -x` says so.
     let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
     let of_calm = |failure: &TestFailure| CalmFailure {

@@ -82,6 +82,7 @@ impl TestRunner {
         let mut variables = BTreeMap::from_iter(of_shell.filter(|(name, _)| is_kept(name)));
         let assignments = Vec::from_iter(words.iter().map_while(|word| assignment(word)));
         variables.extend(assignments.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+        variables.values().for_each(|value| campaign::note_given(value, campaign::Origin::Scenario));
         let read = |path: &str| fs::read_to_string(path).ok();
         let of_go = go::variables(&go::flags_for_delays(), |name| variables.get(name).cloned(), read);
         variables.extend(of_go.map(|(name, value)| (name.to_owned(), value)));

@@ -393,7 +393,7 @@ impl Check<'_> {
             Err(error) => format!("sim: SIM_TRACE: {error}\n"),
         };
         // Test runners hide the output of `print!` if the test passes.
-        let _ = io::Write::write_all(&mut io::stdout(), trace.as_bytes());
+        let _ = io::Write::write_all(&mut io::stdout(), crate::secrets::without_values(&trace).as_bytes());
     }
 
     fn bug(&self, seed: Seed, error: &RunError) -> Red {

@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use sim::{Case, Event, FileNames, NodeId, ProcessEvent, Record};
 
 use crate::logs::plain;
+use crate::secrets::without_values;
 
 /// Writes records as lines of a diagram.
 pub(super) struct Columns {
@@ -43,6 +44,6 @@ impl Columns {
         for (id, mark) in &self.lanes {
             write!(out, "{:<4}", if Some(*id) == record.node { '●' } else { *mark })?;
         }
-        writeln!(out, " {}", plain(&self.names.event(record)))
+        writeln!(out, " {}", without_values(&plain(&self.names.event(record))))
     }
 }

@@ -15,6 +15,7 @@ use crate::inert::inert_json;
 use crate::logs::{LogFiles, plain};
 use crate::run::errors::RunErrors;
 use crate::run::{RunError, Runs};
+use crate::secrets::{json_without_values, without_values};
 
 /// The format number of `--trace jsonl`.
 const TRACE_FORMAT: u32 = 1;
@@ -109,10 +110,11 @@ impl<'a> Trace<'a> {
         let out = &mut *self.out.lock();
         _ = match (self.form, &mut self.columns) {
             (TraceForm::Jsonl, _) => {
-                writeln!(out, "{}", inert_json(&serde_json::to_string(record).expect("a record is plain data")))
+                let json = serde_json::to_string(record).expect("a record is plain data");
+                writeln!(out, "{}", inert_json(&json_without_values(&json)))
             }
             (_, Some(columns)) => columns.add(record, out),
-            _ => writeln!(out, "{}", plain(&self.names.line(record))),
+            _ => writeln!(out, "{}", without_values(&plain(&self.names.line(record)))),
         };
     }
 }

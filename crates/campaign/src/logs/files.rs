@@ -10,6 +10,7 @@ use sim::{Event, NodeId, NodeNames, ProcessEvent, Record, Remark};
 
 use super::text::plain;
 use crate::environment::outputs::Form;
+use crate::secrets::without_values;
 
 /// Writes the output of each process over all its boots, as the run goes.
 pub(crate) struct LogFiles {
@@ -38,6 +39,7 @@ impl LogFiles {
             (Event::Remark(Remark::HostName { .. }), _) => return self.attempt(|logs| logs.rename(node)),
             _ => return,
         };
+        let lines = without_values(&lines);
         let text: String = lines.split('\n').map(|line| format!("{:?}  {line}\n", record.time)).collect();
         self.attempt(|logs| logs.append(node, &text));
     }

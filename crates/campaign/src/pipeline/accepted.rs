@@ -22,8 +22,8 @@ impl Pipeline<'_> {
             KnownGaps::new()
         });
         let (needed, others): (KnownGaps, KnownGaps) =
-            all.into_iter().partition(|(name, _)| warnings.iter().any(|it| it.name() == *name));
-        warnings.retain(|warning| !needed.contains_key(&warning.name()));
+            all.into_iter().partition(|(name, _)| warnings.iter().any(|it| it.has_name(name)));
+        warnings.retain(|warning| !needed.keys().any(|name| warning.has_name(name)));
         let file = self.place.shown(&path).display();
         let gone = others.keys().filter(|name| would_show(scenario, report, name));
         warnings.extend(gone.map(|name| {

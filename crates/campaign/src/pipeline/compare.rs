@@ -8,7 +8,7 @@ use crate::environment::unless_interrupted;
 use crate::report::Report;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{AlikeFailures, FailedRunKey, FailureKey};
+use crate::triage::{self, AlikeFailures, FailedRunKey, FailureKey};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
@@ -98,7 +98,9 @@ impl Pipeline<'_> {
     fn again(&self, scenario: &Scenario, old: &History) -> Option<Failure> {
         let run = || self.runs(scenario).run_with_errors(&old.case.case, RunOptions::default());
         let (outcome, errors) = unless_interrupted(run)?.ok()?;
-        Failure::of(scenario, &old.case, &outcome).filter(|it| it.key() == old.case_key).map(|it| it.with_exit(&errors))
+        Failure::of(scenario, &old.case, &outcome)
+            .filter(|it| triage::compare(&it.key(), &old.case_key) == triage::Similarity::Same)
+            .map(|it| it.with_exit(&errors))
     }
 
     /// Returns the failure, unless a test waits for it and a second run shows it too.

@@ -4,7 +4,8 @@ use std::fmt;
 
 use super::GoalTotal;
 use crate::scenario::HealthCheck;
-use crate::secrets::masked;
+use crate::secrets::masked_for_key;
+use crate::triage::words::{concealed, is_same};
 
 /// A sign that a campaign tested less than it seems to, or that an acceptance is out of date.
 #[derive(Clone, Debug)]
@@ -30,9 +31,15 @@ impl Warning {
     /// Returns the name by which the user accepts it. Each test, command and goal has its own, so that the next broken one is news.
     pub(crate) fn name(&self) -> String {
         match &self.subject {
-            Some(subject) => masked(&format!("{}: {subject}", self.check)),
+            Some(subject) => concealed(&masked_for_key(&format!("{}: {subject}", self.check))),
             None => self.check.name().to_owned(),
         }
+    }
+
+    /// Whether an accepted name is its own, in this shell or in another one.
+    pub(crate) fn has_name(&self, name: &str) -> bool {
+        let key = self.subject.as_ref().map(|subject| masked_for_key(&format!("{}: {subject}", self.check)));
+        is_same(key.as_deref().unwrap_or(self.check.name()), name)
     }
 
     /// Returns the name of the check in an accepted [name](Self::name), and its subject.

@@ -148,7 +148,7 @@ pub struct Found {
     /// The signature of the failure.
     pub signature: String,
     /// Separates failures of one signature, such as the text of a panic. Usually empty.
-    #[serde(default, skip_serializing_if = "Identity::is_empty")]
+    #[serde(default, skip_serializing_if = "Identity::is_empty", serialize_with = "storable")]
     pub identity: Identity,
     /// The service and the errors behind the failure of a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -305,6 +305,11 @@ impl From<StoredCase> for Document {
             files,
         }
     }
+}
+
+/// Another shell than that of the finder can know a secret in an identity, and can write the case again.
+fn storable<S: Serializer>(identity: &Identity, serializer: S) -> Result<S::Ok, S::Error> {
+    crate::triage::words::storable(identity.clone()).serialize(serializer)
 }
 
 #[cfg(test)]

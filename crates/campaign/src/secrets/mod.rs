@@ -6,16 +6,25 @@
 //! | `home` | the user's home directory in a case |
 //! | `names` | the names that mark a value as secret |
 //! | `placeholders` | the secrets in the command of a project's tests |
+//! | `shape` | the private values that may be secrets, whatever their names are |
 //! | `shell` | the variables of the user's shell and of `.env` |
+//! | `spellings` | the encodings of a secret |
 //! | `syntax` | the credentials that their place reveals, such as the password of a URL |
 //! | `values` | the values of secret variables, also escaped or cut off |
 //!
 //! Only text that leaves the program is masked. A run, its digest and the patterns of known failures see the real text.
+//!
+//! A value of the shell, `.env` or a recording is a secret by its origin, unless it looks like a setting. Names and places mark further
+//! secrets, such as a weak password. Only those are masked in the keys of findings, so that a key is the same in each shell.
 
 pub(crate) mod home;
 mod names;
 mod placeholders;
+#[cfg(test)]
+mod planted;
+mod shape;
 mod shell;
+mod spellings;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -28,7 +37,7 @@ use std::sync::{LazyLock, Once, PoisonError, RwLock, RwLockReadGuard, RwLockWrit
 pub use self::placeholders::MissingSecret;
 pub(crate) use self::placeholders::unnamed;
 pub use self::values::Origin;
-use self::values::Values;
+use self::values::{Found, Grounds, Values};
 
 pub(crate) const MASK: &str = "***";
 
@@ -48,16 +57,17 @@ const EXACT_FIELDS: [&str; 12] = [
     "output_line",
 ];
 
+/// The fields of JSON that Squall has made up, and reads back. CI has the commit in a variable, and a variable may name a scenario.
+const OWN_FIELDS: [&str; 7] = ["scenario", "signature", "known", "seed", "boot_seed", "digest", "commit"];
+
+/// The fields of a stored command of `squall test`.
+const COMMAND_FIELDS: [&str; 4] = ["line", "directory", "options", "filter"];
+
+/// A longer field of a recording is a document or an upload.
+const RECORDED_LEN_MAX: usize = 8 * 1024;
+
 /// One list for the process, because the macros that print have no scenario at hand.
-static VALUES: LazyLock<RwLock<Values>> = LazyLock::new(|| {
-    let mut values = Values::default();
-    // Commands and paths repeat these words. With `DB_PASSWORD=order-service`, a mask would break `replay order-service.toml`.
-    let words = shell::own_words(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
-    for word in words.into_iter().chain(std::env::current_dir().map(|path| path.display().to_string())) {
-        values.add_public(&word);
-    }
-    RwLock::new(values)
-});
+static VALUES: LazyLock<RwLock<Values>> = LazyLock::new(RwLock::default);
 
 /// Notes the secrets in a variable: its value if its name marks it as secret, and the credentials within its value.
 pub fn note_variable(name: &str, value: &str, origin: Origin) {
@@ -68,11 +78,37 @@ pub fn note_variable(name: &str, value: &str, origin: Origin) {
             values.add(name, secret, origin);
         }
     }
+    note_given(value, origin);
+}
+
+/// Notes a text that a program receives. A stored fault must not hold a variable of the shell that is part of it.
+pub fn note_given(text: &str, origin: Origin) {
+    if shape::is_unusual(text) {
+        values_mut().add_given(text, origin);
+    }
+}
+
+/// Notes a variable from a file such as `.env`.
+pub fn note_private(name: &str, value: &str) {
+    values_mut().add_variable(name, value, Grounds::Private);
+}
+
+/// Notes a value that a recording sends.
+pub fn note_recorded(name: &str, value: &str) {
+    values_mut().add_recorded(name, value);
+}
+
+/// Notes the name of a test, which a variable of the shell may hold too.
+pub fn note_test(name: &str) {
+    note_shell();
+    values_mut().add_test(name);
 }
 
 /// The same for a command line, in which an option such as `--requirepass` names the next word.
 pub fn note_arguments<'a>(words: impl IntoIterator<Item = &'a str>, origin: Origin) {
-    for (name, secret) in secrets_of_command(&Vec::from_iter(words)) {
+    let words = Vec::from_iter(words);
+    words.iter().for_each(|word| note_given(word, origin));
+    for (name, secret) in secrets_of_command(&words) {
         values_mut().add(name, secret, origin);
     }
 }
@@ -80,7 +116,7 @@ pub fn note_arguments<'a>(words: impl IntoIterator<Item = &'a str>, origin: Orig
 /// Notes the secrets in the files such as `.env` that the tests in a directory may read by themselves.
 pub fn note_dotenv(directory: &Path) {
     note_shell();
-    shell::dotenv(directory).iter().for_each(|(name, value)| note_variable(name, value, Origin::Scenario));
+    shell::dotenv(directory).iter().for_each(|(name, value)| note_private(name, value));
 }
 
 /// Notes the secrets of the user's shell. It waits for the first output, because a linked program shares its heap with [`VALUES`].
@@ -88,7 +124,15 @@ fn note_shell() {
     static NOTED: Once = Once::new();
     NOTED.call_once(|| {
         let of_files = std::env::current_dir().map(|directory| shell::dotenv(&directory)).unwrap_or_default();
-        shell::variables().chain(of_files).for_each(|(name, value)| note_variable(&name, &value, Origin::Scenario));
+        let mut values = values_mut();
+        // Commands and paths repeat these words. With `DB_PASSWORD=order-service`, a mask would break `replay order-service.toml`.
+        let words = shell::own_words(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
+        for word in words.into_iter().chain(std::env::current_dir().map(|path| path.display().to_string())) {
+            values.add_public(&word);
+        }
+        shell::variables().for_each(|(name, value)| values.add_variable(&name, &value, Grounds::Shell));
+        of_files.iter().for_each(|(name, value)| values.add_variable(name, value, Grounds::Private));
+        shell::base().into_iter().for_each(|base| values.add_ordinary(&base));
     });
 }
 
@@ -124,6 +168,33 @@ pub(crate) fn masked(text: &str) -> String {
     values().masked(text)
 }
 
+/// Masks only the known values. A trace or a log is for debugging, so it keeps a text such as `token=expired`.
+pub(crate) fn without_values(text: &str) -> String {
+    values().without_values(text)
+}
+
+/// The same for the strings of a JSON text.
+#[cfg(feature = "cli")]
+pub(crate) fn json_without_values(json: &str) -> String {
+    edit_strings(json, |_, text| without_values(text))
+}
+
+/// Does what [`masked`] does, for the key of a finding. It keeps what is secret only by its origin, so it must pass [`masked`] before it is stored.
+pub(crate) fn masked_for_key(text: &str) -> String {
+    values().masked_for_key(text)
+}
+
+/// Returns the parts of a text that come from the secrets of the shell or of `.env`, each with the name of its variable.
+pub fn private_parts(text: &str) -> Vec<(String, &str)> {
+    let values = values();
+    values.find(text).iter().map(|found| (values.name_behind(found).to_owned(), &text[found.range.clone()])).collect()
+}
+
+/// Returns the parts of a typed value that are too random for a setting or a name from source code. The whole value comes first.
+pub fn random_parts(value: &str) -> Vec<&str> {
+    shape::typed_parts(value)
+}
+
 /// Returns a value without its secrets, or only `***` if one of its names marks it as secret.
 pub fn masked_value<'a>(mut names: impl Iterator<Item = &'a str>, value: &str) -> String {
     if names.any(names::may_be_secret) { MASK.to_owned() } else { masked(value) }
@@ -140,9 +211,36 @@ pub(crate) fn restored_json(json: &str) -> String {
 }
 
 impl Values {
+    fn add_variable(&mut self, name: &str, value: &str, grounds: Grounds) {
+        secrets_of_variable(name, value).into_iter().for_each(|secret| self.add(name, secret, Origin::Scenario));
+        shape::paths(value).into_iter().for_each(|path| self.add_ordinary(path));
+        self.add_private(name, shape::parts(value, shape::is_unusual), grounds);
+        self.variables.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+    }
+
+    /// Requests are full of names from source code, such as routes and the fields of GraphQL.
+    fn add_recorded(&mut self, name: &str, value: &str) {
+        self.add_private(name, secrets_of_variable(name, value), Grounds::Private);
+        if value.len() <= RECORDED_LEN_MAX {
+            self.add_private(name, shape::parts(value, shape::is_random), Grounds::Private);
+        }
+    }
+
     fn masked(&self, text: &str) -> String {
-        let mut ranges = syntax::credentials(text);
-        ranges.extend(self.find(text).into_iter().map(|found| found.range));
+        self.with_masks(text, syntax::credentials(text), |_| true)
+    }
+
+    fn without_values(&self, text: &str) -> String {
+        self.with_masks(text, Vec::new(), |_| true)
+    }
+
+    fn masked_for_key(&self, text: &str) -> String {
+        self.with_masks(text, syntax::credentials(text), |found| found.is_in_keys)
+    }
+
+    /// Masks some ranges, and those known secrets that count.
+    fn with_masks(&self, text: &str, mut ranges: Vec<Range<usize>>, counts: fn(&Found) -> bool) -> String {
+        ranges.extend(self.find(text).into_iter().filter(counts).map(|found| found.range));
         for (at, operands) in text.match_indices(&self.operands).take_while(|(_, it)| !it.is_empty()) {
             ranges.retain(|range| range.start <= at || range.start >= at + operands.len());
         }
@@ -163,7 +261,9 @@ impl Values {
     fn masked_json(&self, json: &str) -> String {
         edit_strings(json, |place, text| match place {
             JsonStringKind::Exact => self.with_references(text),
-            JsonStringKind::Input => home::hidden_in_json(&self.with_references(text)),
+            JsonStringKind::Input => home::hidden_in_real_path(&self.with_references(text)),
+            JsonStringKind::Command => home::hidden_in_real_path(&self.masked_for_key(text)),
+            JsonStringKind::Own => self.masked_for_key(text),
             JsonStringKind::Other => self.masked(text),
         })
     }
@@ -174,7 +274,7 @@ impl Values {
         }
         edit_strings(json, |place, text| match place {
             JsonStringKind::Exact | JsonStringKind::Input => self.restored(text),
-            JsonStringKind::Other => text.to_owned(),
+            JsonStringKind::Command | JsonStringKind::Own | JsonStringKind::Other => text.to_owned(),
         })
     }
 }
@@ -263,20 +363,31 @@ enum JsonStringKind {
     Exact,
     /// The path of a real file, in a case that a report embeds.
     Input,
+    /// A part of the command of `squall test`. It has placeholders for its secrets, and a mask would break it.
+    Command,
+    /// One of [`OWN_FIELDS`], or the command of a suite, which may run in an image.
+    Own,
     Other,
 }
 
 /// Replaces the strings of a JSON text, and keeps its layout and the names of its fields. A broken text stays broken for its parser.
 fn edit_strings(json: &str, edit: impl Fn(JsonStringKind, &str) -> String) -> String {
     let (mut edited, mut end, mut field) = (String::with_capacity(json.len()), 0, "");
-    let mut is_in_inputs = false;
+    // The key of the innermost object, until any object ends.
+    let mut object = "";
     while let Some(range) = next_string(json, end) {
         let (literal, is_key) = (&json[range.clone()], json[range.end..].trim_start().starts_with(':'));
-        is_in_inputs &= !json[end..range.start].contains('}');
+        object = if json[end..range.start].contains('}') { "" } else { object };
         let place = match is_key {
-            true if is_in_inputs => Some(JsonStringKind::Input),
+            true if object == "inputs" => Some(JsonStringKind::Input),
             true => literal.contains(' ').then_some(JsonStringKind::Exact),
             false if EXACT_FIELDS.contains(&field) => Some(JsonStringKind::Exact),
+            false if ["test", "cargo"].contains(&object) && COMMAND_FIELDS.contains(&field) => {
+                Some(JsonStringKind::Command)
+            }
+            false if OWN_FIELDS.contains(&field) || (object, field) == ("command", "suite") => {
+                Some(JsonStringKind::Own)
+            }
             false => Some(JsonStringKind::Other),
         };
         let changed = place.and_then(|place| {
@@ -286,8 +397,9 @@ fn edit_strings(json: &str, edit: impl Fn(JsonStringKind, &str) -> String) -> St
         let changed = changed.map(|text| serde_json::to_string(&text).expect("a string is plain data"));
         edited.extend([&json[end..range.start], changed.as_deref().unwrap_or(literal)]);
         field = if is_key { literal.trim_matches('"') } else { field };
-        is_in_inputs |=
-            is_key && field == "inputs" && json[range.end..].trim_start_matches([':', ' ', '\n']).starts_with('{');
+        if is_key && json[range.end..].trim_start_matches([':', ' ', '\n']).starts_with('{') {
+            object = field;
+        }
         end = range.end;
     }
     edited + &json[end..]

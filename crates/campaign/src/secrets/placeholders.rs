@@ -3,7 +3,8 @@
 use std::ops::Range;
 use std::path::Path;
 
-use super::values::{Origin, REFERENCE, Values, is_common};
+use super::shape::typed_parts;
+use super::values::{Grounds, Origin, REFERENCE, Values, is_common};
 use super::{is_variable, names, secrets_of, secrets_of_command, shell_words, syntax, unquoted};
 
 /// The name of a secret whose place has none.
@@ -26,8 +27,16 @@ impl Values {
             start..start + secret.len()
         };
         let mut all = Vec::from_iter(secrets_in(command).into_iter().map(|(name, it)| (place(it), name.to_owned())));
-        all.extend(self.find(command).into_iter().map(|found| (found.range, UNNAMED.to_owned())));
         let present = Vec::from_iter(places(command));
+        for (name, value) in assignments(command).into_iter().filter(|(_, value)| !value.contains(REFERENCE)) {
+            self.add_private(name, typed_parts(value), Grounds::Private);
+            self.variables.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+        }
+        let (marked, mut others): (Vec<_>, Vec<_>) = self.find(command).into_iter().partition(|it| it.is_in_keys);
+        all.extend(marked.into_iter().map(|found| (found.range, UNNAMED.to_owned())));
+        // The rest of a URL stays readable beside the placeholder of its password.
+        others.retain(|it| !all.iter().any(|(range, _)| it.range.start < range.end && range.start < it.range.end));
+        all.extend(others.iter().map(|found| (found.range.clone(), self.name_behind(found).to_owned())));
         all.retain(|(range, _)| !present.iter().any(|it| it.start < range.end && range.start < it.end));
         all.sort_by_key(|(range, _)| range.start);
         all.dedup_by(|(later, _), (first, _)| {
@@ -38,9 +47,13 @@ impl Values {
         let (mut edited, mut end) = (String::new(), 0);
         for (range, name) in all {
             let secret = &command[range.clone()];
-            let name = self.name_of(secret, &name);
-            // The program gets the word without the quotes of a shell.
-            self.add(&name, &secret.replace(r"'\''", "'"), Origin::Scenario);
+            let is_marked = !others.iter().any(|found| found.range.start == range.start);
+            let is_variable = !is_marked && self.value_of(&name) == Some(secret);
+            let name = if is_variable { name } else { self.name_of(secret, &name) };
+            if is_marked {
+                // The program gets the word without the quotes of a shell.
+                self.add(&name, &secret.replace(r"'\''", "'"), Origin::Scenario);
+            }
             edited.extend([&command[end..range.start], REFERENCE, &name, "]"]);
             end = range.end;
         }
@@ -53,10 +66,15 @@ impl Values {
         for range in places(command) {
             let name = &command[range.start + REFERENCE.len()..range.end - 1];
             let missing = || MissingSecret(name.to_owned());
-            filled.extend([&command[end..range.start], self.named.get(name).ok_or_else(missing)?]);
+            filled.extend([&command[end..range.start], self.value_of(name).ok_or_else(missing)?]);
             end = range.end;
         }
         Ok(filled + &command[end..])
+    }
+
+    fn value_of(&self, name: &str) -> Option<&str> {
+        let of_variable = || self.variables.get(name).filter(|value| !value.is_empty());
+        self.named.get(name).or_else(of_variable).map(String::as_str)
     }
 
     /// Returns the variable with this secret. Without one, it gets a name after its place.
@@ -98,9 +116,8 @@ fn secrets_in(line: &str) -> Vec<(&str, &str)> {
             all.extend(secrets_in(word));
             continue;
         }
-        let is_name = |name: &str| name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
-        if let Some((name, value)) = word.split_once('=').filter(|(name, _)| is_name(name)) {
-            all.extend(secrets_of(name, unquoted(value)).into_iter().map(|secret| (name, secret)));
+        if let Some((name, value)) = assignment(word) {
+            all.extend(secrets_of(name, value).into_iter().map(|secret| (name, secret)));
         }
         let place = word.split_once([':', '=']).map_or("", |(name, _)| name);
         all.extend(syntax::credentials(word).into_iter().map(|range| (place, &word[range])));
@@ -117,6 +134,17 @@ fn secrets_in(line: &str) -> Vec<(&str, &str)> {
         !secret.is_empty() && !secret.contains("${") && !is_variable(secret) && !is_plain(name, secret)
     });
     all
+}
+
+/// Returns the variables that a line sets before its program.
+fn assignments(line: &str) -> Vec<(&str, &str)> {
+    let words = shell_words(line).map(unquoted).skip_while(|word| *word == "env");
+    words.map_while(assignment).filter(|(_, value)| !value.contains("${") && !is_variable(value)).collect()
+}
+
+fn assignment(word: &str) -> Option<(&str, &str)> {
+    let (name, value) = word.split_once('=')?;
+    name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_').then(|| (name, unquoted(value)))
 }
 
 fn after_short_option<'a>(before: &[&str], word: &'a str) -> Option<&'a str> {

@@ -3,13 +3,19 @@
 use std::path::Path;
 use std::{env, fs};
 
-/// The options whose value is the command of the tests.
-const OF_TESTS: [&str; 3] = ["--suite", "--command", "--filter"];
+/// The options whose value is the command of the tests or of a migration.
+const OF_TESTS: [&str; 4] = ["--suite", "--command", "--filter", "--migrate"];
 
 /// Returns the variables of the process, without those of Squall and those that name a directory as if it were a password.
 pub(super) fn variables() -> impl Iterator<Item = (String, String)> {
     let all = env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
     all.filter(|(name, _)| !name.starts_with("SIM_") && !["PWD", "OLDPWD"].contains(&name.as_str()))
+}
+
+/// Returns the base of the seeds. It can be a commit that another variable holds too, and printed commands repeat it.
+#[expect(clippy::disallowed_methods, reason = "the settings have parsed it, and no longer know its text")]
+pub(super) fn base() -> Option<String> {
+    env::var("SIM_BASE").ok()
 }
 
 /// Returns the variables of `.env` and of files such as `.env.test`. Libraries look for them in the directories above too.

@@ -124,15 +124,15 @@ fn common_or_public_value_is_masked_only_in_the_place_of_a_credential() {
 #[test]
 fn secrets_of_runs_are_masked_for_as_long_as_the_list_has_room() {
     let (mut values, mut passwords) = (Values::default(), (0..).map(|seed| format!("xq{seed}-Password")));
-    let mut is_masked = |values: &mut Values| {
-        let password = passwords.next().unwrap();
-        values.add("PASSWORD", &password, Origin::Run);
-        values.masked(&password) == MASK
-    };
+    let mut added = Vec::new();
     while values.has_room() {
-        assert!(is_masked(&mut values));
+        added.push(passwords.next().unwrap());
+        values.add("PASSWORD", added.last().unwrap(), Origin::Run);
     }
-    assert!(!is_masked(&mut values));
+    assert!(added.iter().rev().step_by(500).all(|password| values.masked(password) == MASK));
+    let late = passwords.next().unwrap();
+    values.add("PASSWORD", &late, Origin::Run);
+    assert_ne!(values.masked(&late), MASK);
 }
 
 /// Each secret is between `«` and `»`, behind the name of its placeholder.
@@ -181,6 +181,20 @@ fn home_directory_is_replaced_only_as_a_whole() {
     let text = "sim.input./home/ann/a, (/home/ann). /home/anna /home/ann.b /mnt/home/ann -I/home/ann";
     let expected = "sim.input.~/a, (~). /home/anna /home/ann.b /mnt/home/ann -I~";
     assert_eq!(home::replaced(text, "/home/ann", "~"), expected);
+}
+
+#[test]
+fn path_of_an_old_case_loses_the_home_directory_of_any_user() {
+    for (path, expected) in [
+        ("/home/ann/.local/lib", "[home]/.local/lib"),
+        ("/home/ann", "[home]"),
+        ("/root/.cache/", "[home]/.cache/"),
+        ("/rootfs/a", "/rootfs/a"),
+        ("/home/", "/home/"),
+        ("/home/linuxbrew/bin", "/home/linuxbrew/bin"),
+    ] {
+        assert_eq!(home::hidden_for_any_user(path), expected);
+    }
 }
 
 #[test]

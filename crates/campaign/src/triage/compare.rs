@@ -2,7 +2,7 @@
 
 use sim::{Finding, Identity};
 
-use super::words::stable;
+use super::words::{is_same, stable};
 use super::{FailureKey, symptom_and_message};
 
 /// The most that two failures share. Later variants share more, so ask with `>=`.
@@ -20,6 +20,7 @@ pub(crate) enum Similarity {
 }
 
 pub(crate) fn compare(one: &FailureKey, other: &FailureKey) -> Similarity {
+    let other = &*other.with_texts_of(one);
     if one == other {
         Similarity::Same
     } else if one.has_all_but_cause_of(other) {
@@ -35,7 +36,7 @@ pub(crate) fn compare(one: &FailureKey, other: &FailureKey) -> Similarity {
 
 /// Whether a finding has this signature and identity. The numbers in the words of an identity do not matter.
 pub(crate) fn shows(finding: &Finding, signature: &str, identity: &Identity) -> bool {
-    finding.signature == signature && stable(&finding.identity()) == stable(identity)
+    finding.signature == signature && is_same(&stable(&finding.identity()), &stable(identity))
 }
 
 /// Whether the finding of an edited case can replace the `original`, given that both have one signature and identity. The original

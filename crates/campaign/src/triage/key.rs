@@ -1,10 +1,12 @@
 //! What two runs with the same failure have in common, apart from their faults.
 
-use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize, Serializer};
 use sim::{Finding, ServiceError, content_hash};
 
 use super::Acceptance;
-use super::words::{hash_of_claim, normalized, shortened, stable};
+use super::words::{concealed, hash_of_claim, is_same, normalized, shortened, stable};
 
 /// The signature of an incident that fails its run. Its identity is the kind of the incident.
 pub const INCIDENT_FAILURE: &str = "sim::incident";
@@ -14,8 +16,10 @@ pub const INCIDENT_FAILURE: &str = "sim::incident";
 pub(crate) struct FailureKey {
     pub(super) signature: String,
     /// Names, times and numbers in both texts are replaced.
+    #[serde(serialize_with = "conceal")]
     pub(super) identity: String,
     /// The message of a state machine's failure.
+    #[serde(serialize_with = "conceal")]
     explanation: String,
     /// The likeliest cause of a server's failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -59,6 +63,18 @@ impl FailureKey {
     fn new(signature: &str, identity: String, explanation: &str) -> FailureKey {
         let (signature, explanation) = (signature.to_owned(), normalized(explanation));
         FailureKey { signature, identity, explanation, cause: None, symptom: None, message: None }
+    }
+
+    /// Takes those texts of another key that differ from its own only because a report has concealed one of them.
+    pub(super) fn with_texts_of(&self, other: &FailureKey) -> Cow<'_, FailureKey> {
+        let mut key = Cow::Borrowed(self);
+        if self.identity != other.identity && is_same(&self.identity, &other.identity) {
+            key.to_mut().identity.clone_from(&other.identity);
+        }
+        if self.explanation != other.explanation && is_same(&self.explanation, &other.explanation) {
+            key.to_mut().explanation.clone_from(&other.explanation);
+        }
+        key
     }
 
     pub(crate) fn signature(&self) -> &str {
@@ -108,6 +124,10 @@ pub(crate) fn symptom_and_message(finding: &Finding) -> Option<u64> {
 
 pub(super) fn joint_hash(symptom: ServiceError, property: &str, message: &str) -> u64 {
     shortened(content_hash(&(symptom, message_hash(symptom, property, message))))
+}
+
+fn conceal<S: Serializer>(text: &str, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&concealed(text))
 }
 
 /// The wording of a failure with an error says little: each `exit(1)` has the same, and one crash loop has many.

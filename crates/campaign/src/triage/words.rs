@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use sim::labels::RECOVERY;
 use sim::{Identity, content_hash};
 
-use crate::secrets::masked;
+use crate::secrets::{MASK, masked, masked_for_key, note_test};
+use crate::template;
 
 /// Each `0` stands for a hex digit.
 const UUID: &[u8] = b"00000000-0000-0000-0000-000000000000";
@@ -45,8 +46,12 @@ pub(super) fn shortened(hash: u64) -> u64 {
 
 /// Returns the part of an identity that is the same in all seeds.
 pub(crate) fn stable(identity: &Identity) -> String {
+    // Some runners name a test only when it fails.
+    if let Identity::Test { test } = identity {
+        note_test(test);
+    }
     match identity {
-        Identity::Test { test } => match masked(test) {
+        Identity::Test { test } => match masked_for_key(test) {
             shown if shown == *test => shown,
             // The names of two tests can differ only in a secret.
             shown => format!("{shown} [{}]", hash_in_letters(test)),
@@ -55,9 +60,33 @@ pub(crate) fn stable(identity: &Identity) -> String {
     }
 }
 
-/// Returns an identity as a case stores it. The file masks the name of a test, so it could not become [stable] later.
+/// Returns an identity as a case stores it. The file masks its text, so it could not become [stable] later.
 pub(crate) fn storable(identity: Identity) -> Identity {
-    if matches!(identity, Identity::Test { .. }) { Identity::Test { test: stable(&identity) } } else { identity }
+    match &identity {
+        Identity::Test { .. } => Identity::Test { test: concealed(&stable(&identity)) },
+        Identity::Text(text) if masked(text) != masked_for_key(text) => Identity::Text(concealed(&stable(&identity))),
+        _ => identity,
+    }
+}
+
+/// Returns the text of a key for a file. If it loses a secret it gets a hash, by which a shell with other variables [knows it](is_same).
+pub(crate) fn concealed(key: &str) -> String {
+    match masked(key) {
+        shown if shown == key => shown,
+        shown => format!("{shown} [{}]", hash_in_letters(key)),
+    }
+}
+
+/// Whether two texts are those of one key. Each may be [concealed].
+pub(crate) fn is_same(one: &str, other: &str) -> bool {
+    fn letters(text: &str) -> Option<&str> {
+        Some(text.strip_suffix(']').filter(|_| text.contains(MASK))?.rsplit_once(" [")?.1)
+    }
+    let conceals = |shown, key| letters(shown).is_some_and(|letters| letters == hash_in_letters(key));
+    one == other
+        || conceals(one, other)
+        || conceals(other, one)
+        || (letters(one).is_some() && letters(one) == letters(other))
 }
 
 /// Spells 32 bits of the hash of a name.
@@ -112,32 +141,7 @@ fn before<'a>(text: &'a str, end: &str) -> &'a str {
 /// letters before the first digit of a word stay, so nodes and clients remain different.
 pub(crate) fn normalized(text: &str) -> String {
     // A stored text has no secrets, and must still equal that of today's run.
-    let text = masked(text);
-    let mut sentence = String::new();
-    let mut word = String::new();
-    let mut characters = text.chars().peekable();
-    while let Some(character) = characters.next() {
-        // `5.241s` is one word. A point without a following digit ends a sentence.
-        let point = character == '.' && !word.is_empty() && characters.peek().is_some_and(char::is_ascii_digit);
-        if character.is_alphanumeric() || character == '_' || point {
-            word.push(character);
-        } else {
-            sentence.push_str(&placeholder(&word));
-            word.clear();
-            sentence.push(character);
-        }
-    }
-    sentence.push_str(&placeholder(&word));
-    without_lists(&without_repeats(&sentence))
-}
-
-fn placeholder(word: &str) -> String {
-    let hash = word.len() >= 8 && word.chars().all(|character| character.is_ascii_hexdigit());
-    match word.find(|character: char| character.is_ascii_digit()) {
-        Some(_) if hash => "#".to_owned(),
-        Some(first) => format!("{}#", &word[..first]),
-        None => word.to_owned(),
-    }
+    without_lists(&without_repeats(&template::without_numbers(&masked_for_key(text))))
 }
 
 /// Merges list items that continue each other: `n# applied #, n# applied # of # entries` becomes `n# applied # of #
@@ -237,6 +241,15 @@ mod tests {
         ] {
             assert_eq!(normalized(one), normalized(other));
         }
+    }
+
+    #[test]
+    fn key_that_another_shell_has_concealed_is_known_by_its_hash() {
+        let stored = format!("*** has failed [{}]", hash_in_letters("OrderService has failed"));
+        assert!(is_same(&stored, "OrderService has failed") && is_same("OrderService has failed", &stored));
+        assert!(!is_same(&stored, "MailService has failed"));
+        let today = Identity::Text("OrderService has failed".into());
+        assert!(is_same(&stable(&storable(Identity::Text(stored))), &stable(&today)));
     }
 
     #[test]

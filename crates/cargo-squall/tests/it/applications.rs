@@ -7,7 +7,7 @@ use crate::sweep::{FUZZ, read};
 
 const SECRET: &str = "k3y-of-the-recording";
 
-fn har(statuses: &[u16]) -> String {
+pub fn har(statuses: &[u16]) -> String {
     let headers =
         json!([{ "name": "X-Api-Key", "value": SECRET }, { "name": "Cookie", "value": format!("id={SECRET}") }]);
     let request =
@@ -17,7 +17,7 @@ fn har(statuses: &[u16]) -> String {
 }
 
 /// Its API listens on loopback, and expects its ledger there.
-fn checkout(role: &str) -> Folder {
+pub fn checkout(role: &str) -> Folder {
     let folder = Folder::with(format!(
         "copy = ['.']\nsuite = ['load.har']\nduration = '3s'
         nodes.ledger = {{ command = ['./racer', 'ledger'], ready.port = 8001, faults = false }}
@@ -104,6 +104,21 @@ fn init_writes_a_file_without_a_path_or_a_secret() {
     let text = folder.run("cat app.toml");
     text.shows(0, "command = [\"./racer\", \"ledger\"]").shows(0, "init = [\"sh\", \"-ec\", \"true && true\"]");
     assert!(!text.text.contains("hunter2"), "{}", text.text);
+}
+
+#[test]
+fn init_copies_no_secret_of_the_shell_or_of_the_recording() {
+    let folder = checkout("careful");
+    folder.write("load.har", har(&[200]).replace("POST", "GET").replace("200", "404").replace("8000", "8001"));
+    // The migration succeeds only with the token of the recording, or with the made-up one before there is a suite.
+    let migrate = r#"--migrate "echo \$ADMIN_TOKEN | grep -e ^k3y -e ^made-up && true $STORAGE""#;
+    let init = format!("squall init {migrate} --suite load.har -- ADMIN_TOKEN={SECRET} ./racer ledger");
+    folder.run(&format!("export STORAGE=MadeUpWord; {init}")).shows(0, "next:    `squall fuzz app.toml --quick`");
+    folder.run(&format!("grep -e MadeUp -e {SECRET} app.toml")).shows(1, "");
+    folder.run("cat app.toml").shows(0, "env.ADMIN_TOKEN = \"{recorded.token}\"");
+    folder
+        .run("sed -i s/recorded.token/recorded.absent/ app.toml; squall run app.toml")
+        .shows(64, "a field of a request in load.har");
 }
 
 #[test]

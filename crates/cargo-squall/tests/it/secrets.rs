@@ -2,9 +2,13 @@
 
 use std::{env, thread};
 
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::TestRunner;
 use squall_async::{Group, Setup, cluster};
 
+use crate::applications::{checkout, har};
 use crate::folder::Folder;
+use crate::sweep::FUZZ;
 
 /// The node fails only if a fault strikes while its lock file exists, so the case waits for a point with the password.
 const SCENARIO: &str = r#"
@@ -31,7 +35,10 @@ fn no_file_of_a_campaign_has_the_password_and_its_case_still_fails() {
     folder.run("grep -r secret:DB_PASSWORD sim-seeds").shows(0, "removal of `[secret:DB_PASSWORD:");
     let replay = campaign.after("replay:");
     folder.run(replay).shows(1, "error: *** is locked");
-    folder.run(&format!("{replay} --trace text")).shows(1, "uses MadeUpWord now");
+    for form in ["text", "columns", "jsonl"] {
+        folder.run(&format!("{replay} --trace {form} --logs logs")).shows(1, "uses *** now");
+    }
+    folder.run("cat logs/*").shows(0, "uses *** now");
     folder.write("s.toml", SCENARIO.replace("MadeUpWord", "ChangedWord"));
     folder.run(replay).shows(1, "error: *** is locked");
 
@@ -47,6 +54,42 @@ fn no_file_of_a_campaign_has_the_password_and_its_case_still_fails() {
 
     let known = "[known.lock]\nreason = 'old'\nproperty = 'stopped'\noutput = 'MadeUpWord is locked'";
     Folder::with(format!("{SCENARIO}{known}")).run(&format!("{fuzz} --allow nothing_happened")).shows(0, "sim: KNOWN");
+}
+
+/// The test prints the variable `NAME` and the file `.env` if the machine stalls for 5 ms.
+const FLAKY_TEST: &str = r##"a=$(date +%s%N); b=$(date +%s%N)
+[ $((b - a)) -lt 5000000 ] && echo "ok 1 - logs_in" && exit
+echo "not ok 1 - logs_in"; printf '# settings: %s %s\n' "$NAME" "$(cat .env)"; exit 1"##;
+
+/// The unit tests of the masks try many more secrets. Each of these has two ends that survive any escape.
+#[test]
+fn secrets_of_random_names_are_in_no_output_and_no_file() {
+    let mut runner = TestRunner::deterministic();
+    let planted = ("Q[A-Z]{5}", "[A-Za-z0-9]{7}", "[!#%&*+;<=>?@^`|~\"äß€]{3}[öé]", "[A-Za-z0-9]{7}");
+    let all = [(); 3].map(|()| planted.new_tree(&mut runner).unwrap().current());
+    let ends = String::from_iter(all.iter().map(|(_, start, _, end)| format!(" -e {start} -e {end}")));
+    let [(variable, of_shell), (key, of_file), (field, recorded)] =
+        all.map(|(name, start, middle, end)| (name, format!("{start}{middle}{end}")));
+
+    let folder = checkout("careless");
+    let encoded = String::from_iter(recorded.bytes().map(|byte| match byte.is_ascii_alphanumeric() {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
+    }));
+    folder.write("load.har", har(&[201, 409]).replace("?token=", &format!("?{field}={encoded}&token=")));
+    folder.write(".env", format!("{key}='{of_file}'\n"));
+    folder.write("tests.sh", FLAKY_TEST.replace("NAME", &variable));
+    for (command, shown) in [
+        (format!("{FUZZ} --quick --no-shrink {FILES}"), format!("POST /redeem?{field}=***")),
+        (
+            format!("squall test --base 1 --jobs 1 --no-shrink --seeds 20 --out found {FILES} -- sh tests.sh"),
+            format!("settings: *** {key}='***'"),
+        ),
+    ] {
+        let ended = folder.run(&format!("rm -rf out; mkdir out; export {variable}='{of_shell}'; {command}"));
+        folder.write("out/terminal", &ended.shows(1, &shown).text);
+        folder.run(&format!("grep -r {ends} out found")).shows(1, "");
+    }
 }
 
 #[test]

@@ -22,6 +22,7 @@ mod replay;
 mod tests;
 mod unsaved;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::{Deserialize, Serialize};
 
 use self::fields::Field;
@@ -91,6 +92,27 @@ impl Recording {
     pub fn fields(&self) -> impl Iterator<Item = (&str, &str)> {
         self.recorded.iter().map(|(name, value)| (&**name, &**value))
     }
+
+    /// Returns the [fields](Self::fields), and what else may hold a credential: the login of Basic authentication, each header of several
+    /// words, and each body without fields.
+    pub fn values(&self) -> Vec<(String, String)> {
+        let mut all = self.recorded.clone();
+        for Step { headers, body, .. } in &self.steps {
+            for (name, value) in headers.iter().filter_map(|(name, value)| Some((name, constant(value)?))) {
+                let login = value.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("basic"));
+                let login = login.and_then(|(_, login)| String::from_utf8(BASE64_STANDARD.decode(login).ok()?).ok());
+                if let Some((user, password)) = login.as_ref().and_then(|login| login.split_once(':')) {
+                    all.extend([("user", user), ("password", password)].map(|(name, it)| (name.into(), it.into())));
+                } else if value.contains(' ') && !fields::of_header(name, value).is_empty() {
+                    all.push((name.clone(), value.to_owned()));
+                }
+            }
+            let kind = headers.iter().find(|(name, _)| name == "content-type").and_then(|(_, kind)| constant(kind));
+            let body = constant(body).filter(|body| fields::of_body(kind.unwrap_or_default(), body).is_empty());
+            all.extend(body.filter(|body| !body.is_empty()).map(|body| ("body".to_owned(), body.to_owned())));
+        }
+        all
+    }
 }
 
 impl Step {
@@ -127,4 +149,8 @@ impl Step {
             status: *status,
         }
     }
+}
+
+fn constant(template: &Template) -> Option<&str> {
+    if let [Piece::Text(text)] = &template[..] { Some(text) } else { None }
 }

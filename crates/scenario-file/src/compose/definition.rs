@@ -229,6 +229,7 @@ fn environment(
     let read =
         keys.take("env_file").one_or_more().into_iter().try_for_each(|node| env_file(node, &mut values, variables));
     variables.defaults = outer;
+    values.iter().for_each(|(name, value)| campaign::note_private(name, value));
     read.map(|()| BTreeMap::from_iter(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own)))
 }
 

@@ -28,6 +28,7 @@ impl Variables<'_> {
         let (mut variables, mut defaults) =
             (Variables { inputs, defaults: VariableValues::new(), bytes: 0 }, VariableValues::new());
         variables.read_file(".env", &mut defaults)?;
+        defaults.iter().for_each(|(name, value)| campaign::note_private(name, value));
         Ok(Variables { defaults, ..variables })
     }
 

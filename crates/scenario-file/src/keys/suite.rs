@@ -154,6 +154,7 @@ fn recording(words: &[CommandWord], inputs: &mut InputFiles) -> Result<Option<Co
     let Some(name) = word.plain().filter(|name| is_recording(name)) else { return Ok(None) };
     let recording = inputs.recording(name).map_err(|problem| word.at.refuse(problem.in_file(name)))?;
     recording.fields().for_each(|(name, value)| note_variable(name, value, Origin::Scenario));
+    recording.values().iter().for_each(|(name, value)| campaign::note_recorded(name, value));
     Ok(Some(Command { recording: Some(Arc::new(recording)), working_folder: FOLDER.into(), ..Command::default() }))
 }
 

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | here | the whole file, and the rules between its groups |
 //! | `group` | the keys of one group |
+//! | `recorded` | the placeholders for the values of a recording |
 //! | `server` | the keys that a well-known server stands for |
 //! | `syntax` | the text as a tree |
 
 mod group;
+pub(super) mod recorded;
 pub(super) mod server;
 mod syntax;
 
@@ -43,6 +45,7 @@ tables! {
 
 pub(super) fn read(text: &str, inputs: &mut InputFiles) -> Result<ScenarioDescription, Mistake> {
     let mut tree = syntax::parse(text)?;
+    recorded::fill(&mut tree, inputs)?;
     if let Some(option) = suite::apply_option(&mut tree, inputs) {
         option.value = suite::split(option, option.scalar().unwrap_or_default())?;
     }

@@ -5,6 +5,7 @@
 //! | here | the order of the steps, and the report |
 //! | `application` | a program that needs other servers |
 //! | `draft` | the scenario so far, and its text |
+//! | `portable` | the removal of absolute paths and secrets |
 //! | `boot` | the search for the folders and the port of a server |
 //! | `survey` | what one boot shows |
 //! | `trial` | the runs with a client: the probe for a protocol, and the test of the result |
@@ -15,6 +16,7 @@ mod application;
 mod boot;
 mod draft;
 mod http;
+mod portable;
 mod postgres;
 mod redis;
 mod script;
@@ -32,6 +34,7 @@ use programs::stock::StockDatabase;
 
 use self::application::Application;
 use self::draft::ScenarioDraft;
+use self::portable::Portable;
 pub use self::script::Language;
 use crate::error::{Error, ErrorCause, InitError};
 use crate::file::ScenarioFile;
@@ -89,7 +92,10 @@ impl Init {
         let name = name_of(file.as_deref().unwrap_or(words[0].as_ref()));
         let path = file.unwrap_or_else(|| format!("{name}.toml").into());
         refuse_existing(&path)?;
+        let mut portable = Portable { folder: Some(Path::new(".")), ..Portable::default() };
+        let words = portable.server(&words);
         let mut draft = ScenarioDraft::new(path, group_in(&words).unwrap_or(name), words, nodes);
+        draft.warnings = portable.warnings();
 
         // These servers cannot start, or no client could ask them for their protocol, unless we know them by name.
         let postgres = postgres::PostgresServer::prepare(&mut draft);

@@ -1,19 +1,20 @@
 //! The scenario of an application so far, and its text.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
 
 use regex_lite::Regex;
 
 use super::Application;
-use super::portable::Portable;
 use crate::commands::init::draft::string;
+use crate::commands::init::portable::{MADE_UP, Portable};
 use crate::error::{Error, ErrorCause};
 use crate::file::ScenarioFile;
 use crate::inputs::{InputFiles, is_recording};
 use crate::mistake::KeyPosition;
 use crate::model::template::Template;
+use crate::toml::recorded;
 use crate::toml::server::SERVERS;
 
 pub(super) const GROUP: &str = "app";
@@ -28,6 +29,8 @@ pub(super) struct ApplicationDraft {
     pub(super) env: BTreeMap<String, String>,
     migration: Option<Vec<String>>,
     suite: Option<Vec<String>>,
+    /// The placeholders for the values of its recording, with these values.
+    recorded: Vec<(String, String)>,
     pub(super) port: Option<u16>,
     /// By their positions in [`SERVERS`].
     pub(super) servers: BTreeMap<usize, Login>,
@@ -45,17 +48,31 @@ impl ApplicationDraft {
     pub(super) fn new(Application { file, words, migration, suite }: &Application<'_>) -> ApplicationDraft {
         let path = file.clone().unwrap_or_else(|| format!("{GROUP}.toml").into());
         let folder = std::path::absolute(&path).ok().and_then(|path| path.parent()?.canonicalize().ok());
-        let load = Vec::from_iter(suite.iter().flat_map(|it| it.split(' ')).filter_map(|it| std::fs::read(it).ok()));
+        let mut inputs = InputFiles::in_folder(folder.clone().unwrap_or_default());
+        let recording = suite.filter(|it| is_recording(it)).and_then(|name| inputs.recording(name).ok());
+        let recorded = recording.as_ref().map(recorded::placeholders).unwrap_or_default();
+        let scripts = suite.iter().flat_map(|it| it.split(' ')).filter(|it| !is_recording(it));
+        let load = Vec::from_iter(scripts.filter_map(|it| std::fs::read(it).ok()));
         let load = String::from_utf8_lossy(&load.concat()).into_owned();
-        let mut portable = Portable { folder: folder.as_deref(), load: &load, made_up: BTreeSet::new() };
+        let mut portable =
+            Portable { folder: folder.as_deref(), load: &load, recorded: &recorded, ..Portable::default() };
         let (given, words) = split_variables(words);
         let env = BTreeMap::from_iter(urls_of_shell().into_iter().chain(given));
         let env = env.iter().map(|(name, value)| (name.clone(), portable.variable(name, value))).collect();
         let words = portable.command(words);
         let [migration, suite] = [migration, suite].map(|line| line.map(|line| portable.command(&words_of(line))));
-        let warning = |name| format!("{name} has a made-up value, so that the file has no secret");
-        let warnings = portable.made_up.iter().map(warning).collect();
-        ApplicationDraft { path, words, env, migration, suite, port: None, servers: BTreeMap::new(), warnings }
+        let warnings = portable.warnings();
+        ApplicationDraft {
+            path,
+            words,
+            env,
+            migration,
+            suite,
+            recorded,
+            port: None,
+            servers: BTreeMap::new(),
+            warnings,
+        }
     }
 
     /// Refuses a wrong HAR file. The scenario would read it only after a boot, which can take minutes.
@@ -91,7 +108,11 @@ impl ApplicationDraft {
     }
 
     pub(super) fn text(&self) -> String {
-        let quoted = |word: &str| string(&Template::escape_all(word));
+        // A draft without a port has no suite yet, and so no recording.
+        let with_placeholder = |text: String, (placeholder, _): &(String, String)| {
+            text.replace(&Template::escape_all(placeholder), if self.port.is_some() { placeholder } else { MADE_UP })
+        };
+        let quoted = |word: &str| string(&self.recorded.iter().fold(Template::escape_all(word), with_placeholder));
         let list = |words: &[String]| format!("[{}]", Vec::from_iter(words.iter().map(|it| quoted(it))).join(", "));
         let mut text =
             "# The application works in this directory, and finds its servers on localhost.\ncopy = [\".\"]\n"

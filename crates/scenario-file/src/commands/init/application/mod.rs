@@ -6,11 +6,9 @@
 //! |---|---|
 //! | here | the runs, and the report |
 //! | `draft` | the scenario so far, and its text |
-//! | `portable` | the removal of absolute paths and secrets |
 //! | `watch` | what one run shows |
 
 mod draft;
-mod portable;
 mod watch;
 
 use std::path::PathBuf;

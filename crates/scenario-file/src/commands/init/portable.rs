@@ -1,18 +1,22 @@
 //! Takes the absolute paths and the secrets out of a new scenario, so that it can be committed, and works in CI.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use campaign::{secrets_of_command, secrets_of_variable};
+use campaign::{private_parts, random_parts, secrets_of_command, secrets_of_variable};
 use regex_lite::Regex;
 
 /// It is as long as frameworks demand of their keys.
-const MADE_UP: &str = "made-up-for-tests-0123456789abcdefghijklmnopqrstuvwxyz";
+pub(super) const MADE_UP: &str = "made-up-for-tests-0123456789abcdefghijklmnopqrstuvwxyz";
 
+#[derive(Default)]
 pub(super) struct Portable<'a> {
     pub(super) folder: Option<&'a Path>,
-    /// The text of the suite's files. A password in them must stay, or the suite could not log in.
+    /// The text of the suite's scripts. A password in their source code must stay, or the suite could not log in.
     pub(super) load: &'a str,
+    /// The placeholders for the values of the suite's recording, with these values.
+    pub(super) recorded: &'a [(String, String)],
     /// The names of the secrets that it has replaced.
     pub(super) made_up: BTreeSet<String>,
 }
@@ -20,8 +24,14 @@ pub(super) struct Portable<'a> {
 impl Portable<'_> {
     pub(super) fn variable(&mut self, name: &str, value: &str) -> String {
         let value = self.local(value);
-        let secrets = Vec::from_iter(secrets_of_variable(name, &value).into_iter().map(|secret| (name, secret)));
-        self.without(&secrets, &value)
+        let mut secrets = secrets_of_variable(name, &value);
+        let mut unusual = random_parts(&value);
+        // The URL of a local server is there for its user and its database, which may well be `ShopDevelopment`.
+        if !["localhost", "127.0.0.1"].iter().any(|host| value.contains("://") && value.contains(host)) {
+            unusual.extend(private_parts(&value).into_iter().map(|(_, part)| part));
+        }
+        secrets.extend(innermost(&value, unusual, &secrets));
+        self.without(&Vec::from_iter(secrets.into_iter().map(|secret| (name, secret))), &value)
     }
 
     pub(super) fn command(&mut self, words: &[String]) -> Vec<String> {
@@ -31,7 +41,31 @@ impl Portable<'_> {
             words[0] = format!("./{program}");
         }
         let secrets = secrets_of_command(&Vec::from_iter(words.iter().map(String::as_str)));
-        words.iter().map(|word| self.without(&secrets, word)).collect()
+        self.arguments(&words, &secrets)
+    }
+
+    /// The same for a stock server. Its options take words such as `--auth-token simple`, so a typed value counts only if it is random.
+    pub(super) fn server(&mut self, words: &[String]) -> Vec<String> {
+        let mut secrets = secrets_of_command(&Vec::from_iter(words.iter().map(String::as_str)));
+        secrets.retain(|(_, secret)| !random_parts(secret).is_empty());
+        self.arguments(words, &secrets)
+    }
+
+    /// Returns a line for each secret that it has replaced.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        self.made_up.iter().map(|name| format!("{name} has a made-up value, so that the file has no secret")).collect()
+    }
+
+    /// Replaces some secrets of a command, and those that the shell has put into it.
+    fn arguments(&mut self, words: &[String], marked: &[(&str, &str)]) -> Vec<String> {
+        let values = Vec::from_iter(marked.iter().map(|(_, secret)| *secret));
+        let without = |word: &String| {
+            let private = private_parts(word);
+            let parts = innermost(word, private.iter().map(|(_, part)| *part).collect(), &values);
+            let private = private.iter().filter(|(_, part)| parts.contains(part)).map(|(name, part)| (&**name, *part));
+            self.without(&Vec::from_iter(marked.iter().copied().chain(private)), word)
+        };
+        words[..1].iter().cloned().chain(words[1..].iter().map(without)).collect()
     }
 
     /// Removes the password of a local server, which needs none in the simulation, and the path of the checkout.
@@ -63,14 +97,15 @@ impl Portable<'_> {
         for (name, secret) in secrets.iter().filter(|(_, it)| !is_needed(it)) {
             if word.as_bytes().as_ptr_range().contains(&secret.as_ptr()) {
                 let start = secret.as_ptr().addr() - word.as_ptr().addr();
-                places.insert((start, start + secret.len()));
-                self.made_up.insert((*name).to_owned());
+                let recorded = self.recorded.iter().find(|(_, value)| value == secret).map(|(it, _)| it.as_str());
+                places.insert((start, Reverse(start + secret.len()), recorded.unwrap_or(MADE_UP)));
+                self.made_up.extend(recorded.is_none().then(|| (*name).to_owned()));
             }
         }
         let (mut text, mut done) = (String::new(), 0);
-        for (start, end) in places {
+        for (start, Reverse(end), stand_in) in places {
             if start >= done {
-                text = text + &word[done..start] + MADE_UP;
+                text = text + &word[done..start] + stand_in;
             }
             done = done.max(end);
         }
@@ -78,12 +113,20 @@ impl Portable<'_> {
     }
 }
 
+/// A program must still be able to parse a URL or a connection string, so only their fields get made-up values.
+fn innermost<'a>(word: &str, parts: Vec<&'a str>, marked: &[&str]) -> Vec<&'a str> {
+    let field = Regex::new(r"^[\w .-]+=[^=]").expect("the pattern is valid");
+    let has_fields = |part: &str| word.contains("://") || field.is_match(part);
+    let has_inner = |part: &str| parts.iter().chain(marked).any(|it| it.len() < part.len() && part.contains(it));
+    parts.iter().copied().filter(|part| !(has_fields(part) && has_inner(part))).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn portable() -> Portable<'static> {
-        Portable { folder: Some("/home/ann/shop".as_ref()), load: "pw=Typed1234", made_up: BTreeSet::new() }
+        Portable { folder: Some("/home/ann/shop".as_ref()), load: "pw=Typed1234", ..Portable::default() }
     }
 
     #[test]
@@ -98,6 +141,12 @@ mod tests {
             ("A", "-w /home/ann/shop -c /home/ann/shop/ini /home/ann/shop", "-w /sim -c /sim/ini /sim"),
             ("A", "sqlite:////home/ann/shop/db.sqlite3", "sqlite:////sim/db.sqlite3"),
             ("A", "/home/ann/shopping", "/home/ann/shopping"),
+            ("A", "https://Made555UpValue@errors.example/1", "https://NEW@errors.example/1"),
+            ("A", "AccountName=a;AccountKey=Made666UpValue==", "AccountName=a;AccountKey=NEW=="),
+            ("A", "postgres://localhost/ShopDevelopment?k=x9Kq2LmZ", "postgres://localhost/ShopDevelopment?k=NEW"),
+            ("A", "q7/Z+x9Kq2LmZ/a", "NEW"),
+            ("A", "shop.wsgi:createApplication", "shop.wsgi:createApplication"),
+            ("A", "-Xmx512m -XX:+UseG1GC", "-Xmx512m -XX:+UseG1GC"),
             ("SECRET_KEY", "hunter2", "NEW"),
             ("ADMIN_PASSWORD", "Typed1234", "Typed1234"),
             ("PASSWORD_MIN_LENGTH", "8", "8"),
@@ -115,6 +164,13 @@ mod tests {
             let words = ["serve".to_owned(), format!("--basic-auth={value}")];
             assert_eq!(portable.command(&words) == words, stays, "{value}");
         }
+    }
+
+    #[test]
+    fn server_loses_its_password_and_keeps_its_settings() {
+        let words = "db --requirepass x9Kq2LmZ --auth-token simple".split(' ').map(String::from);
+        let expected = format!("db --requirepass {MADE_UP} --auth-token simple");
+        assert_eq!(portable().server(&Vec::from_iter(words)).join(" "), expected);
     }
 
     #[test]
