@@ -3,7 +3,7 @@
 use serde_json::{Map, Value, json};
 use sim::Hex;
 
-use crate::secrets::restored_json;
+use crate::secrets::{home, restored_json};
 
 /// Returns the value of a field, unless the knob had no such value.
 type Convert = fn(u64) -> Option<Value>;
@@ -60,7 +60,7 @@ fn take(case: &mut Map<String, Value>, knob: &str, value: u64) -> Option<()> {
     if let Some(name) = knob.strip_prefix("sim.fingerprint.") {
         object(object(case, "files")?, "versions")?.insert(name.into(), value.into());
     } else if let Some(path) = knob.strip_prefix("sim.input.") {
-        object(object(case, "files")?, "inputs")?.insert(path.into(), value.into());
+        object(object(case, "files")?, "inputs")?.insert(home::hidden_for_any_user(path), value.into());
     } else if let Some(place) = knob.strip_prefix("sim.learned.spin.") {
         let spin = spin_loop(place, value)?;
         list(object(case, "learned")?, "spin_loops")?.push(spin);
