@@ -17,7 +17,7 @@ impl Context<'_> {
     pub(super) fn search(&self) -> Search<'_> {
         let jobs = jobs(self.settings.jobs);
         let shrinking = ShrinkLimits::of(jobs, self.settings.shrink);
-        Search { place: &self.place, jobs, shrinking, seed_time: None, time: None, stop: &NEVER }
+        Search { place: &self.place, jobs, shrinking, seed_time: None, time: None, events: None, stop: &NEVER }
     }
 
     /// Writes the new case, prints its report, and returns the result of its failure.

@@ -22,6 +22,10 @@ use crate::scenario::Scenario;
 /// A quick round has no time limit to share, so its searches get this fraction of its own time.
 const QUICK_SHARE: u32 = 4;
 
+/// A test runs after each edit, and most edits change the digests. So its searches share these events, of which each gets a minimum.
+const TEST_EVENTS: u64 = 500_000;
+const TEST_EVENTS_MIN: u64 = 100_000;
+
 /// The result of a stored case.
 pub(crate) struct StoredResult {
     pub(crate) scenario: String,
@@ -86,13 +90,14 @@ impl Pipeline<'_> {
         let of_round =
             || findings.scenarios.iter().map(|result| result.report.wall_time).sum::<Duration>() / QUICK_SHARE;
         let (time, started) = (self.campaign.time.or(self.campaign.is_quick.then(of_round)), Stopwatch::start());
+        let events = self.is_test().then(|| (TEST_EVENTS / cases.len().max(1) as u64).max(TEST_EVENTS_MIN));
         for (left, case) in (1..=cases.len()).rev().zip(cases) {
             if self.is_over(case.runs.scenario, findings) {
                 continue;
             }
             // The case of another command has a scenario of its own, about which the campaign says nothing.
             let own = findings.scenarios.iter().find(|result| std::ptr::eq(result.scenario, case.runs.scenario));
-            let search = self.search(share(time, started.elapsed(), left));
+            let search = Search { events, ..self.search(share(time, started.elapsed(), left)) };
             if let Some(verdict) = search.finish(&case, own.map(|result| &result.report)) {
                 self.add_verdict(&case, verdict, findings);
             }
@@ -101,7 +106,7 @@ impl Pipeline<'_> {
 
     fn search(&self, time: Option<Duration>) -> Search<'_> {
         let Pipeline { place, seed_time, stop, shrink_time, .. } = *self;
-        Search { place, jobs: self.campaign.jobs, shrinking: shrink_time, seed_time, time, stop }
+        Search { place, jobs: self.campaign.jobs, shrinking: shrink_time, seed_time, time, events: None, stop }
     }
 
     fn add_verdict(

@@ -73,6 +73,8 @@ pub(crate) struct Search<'a> {
     pub(crate) seed_time: Option<Duration>,
     /// The real time after which no further run starts. A later campaign continues the search.
     pub(crate) time: Option<Duration>,
+    /// The same as a number of events, which only the variations count.
+    pub(crate) events: Option<u64>,
     pub(crate) stop: &'a AtomicBool,
 }
 
@@ -170,8 +172,10 @@ impl<'a> Searcher<'a> {
         let shown = self.search.place.shown(&self.case.path).display();
         let text = |done| format!("{shown} passes; {done} of its {count} variations");
         let (phase, memo) = (runs.watchdog.progress().phase(text(self.tried.variations)), Memo::shared_by(1, false));
-        for number in self.tried.variations + 1..=count {
-            self.tried.is_cut_short = self.is_cut_short();
+        let first = self.tried.variations + 1;
+        for number in first..=count {
+            let events = (number - first) * outcome.events;
+            self.tried.is_cut_short = self.is_cut_short() || self.search.events.is_some_and(|most| events > most);
             if self.tried.is_cut_short || self.started.elapsed() >= self.stage_time() {
                 break;
             }

@@ -5,6 +5,7 @@
 use sim::sweep::{Sweeps, is_variant};
 use sim::{Expansion, FaultKind, Spec, is_hosted};
 
+use crate::environment::DEFAULT_SEEDS;
 use crate::report::Report;
 use crate::run::StoredCase;
 use crate::run::flaky::TestId;
@@ -12,19 +13,18 @@ use crate::runner::{Campaign, Control};
 use crate::scenario::Scenario;
 use crate::sweep::Focus;
 
-/// The most variations of a hosted program. They miss a race that shows in one run of 100 less often than once in 100 times.
-const HOSTED: Effort = Effort { runs_max: 500, events: 100_000 };
+/// The variations of a hosted program miss a race that shows in one run of 100 less often than once in 100 times.
+const HOSTED: Effort = Effort { variations_max: 500, events: 100_000 };
 
 /// An event of a state machine costs far less than one of a hosted program.
-const STATE_MACHINE: Effort = Effort { runs_max: 2_000, events: 500_000 };
+const STATE_MACHINE: Effort = Effort { variations_max: 4_000, events: 2_000_000 };
 
 /// The variations, and the seeds, that even a long case gets.
 const RUNS_MIN: u64 = 8;
 
-/// The limits of one stage.
-#[derive(Clone, Copy)]
-pub(super) struct Effort {
-    runs_max: u64,
+struct Effort {
+    variations_max: u64,
+    /// The limit of each stage.
     events: u64,
 }
 
@@ -36,7 +36,7 @@ pub(super) struct Plan {
 /// The second stage of a search.
 pub(super) enum NewRuns {
     /// Fresh seeds with only the kinds of fault that the case has.
-    Seeds { kinds: Vec<FaultKind>, effort: Effort, sweeps: bool },
+    Seeds { kinds: Vec<FaultKind>, events: u64, sweeps: bool },
     /// The targeted fault of the case, at each point of its request.
     Targeted(Focus),
 }
@@ -45,9 +45,9 @@ impl Plan {
     /// `events` is the length of the case's own run.
     pub(super) fn of(spec: &Spec, stored: &StoredCase, events: u64) -> Plan {
         let (case, effort) = (&stored.case, if is_hosted(spec) { HOSTED } else { STATE_MACHINE });
-        let variations = (effort.events / events.max(1)).clamp(RUNS_MIN, effort.runs_max);
+        let variations = (effort.events / events.max(1)).clamp(RUNS_MIN, effort.variations_max);
         let sweeps = is_variant(case) && Sweeps::of(spec) != Sweeps::Never;
-        let seeds = NewRuns::Seeds { kinds: case.fault_kinds(), effort, sweeps };
+        let seeds = NewRuns::Seeds { kinds: case.fault_kinds(), events: effort.events, sweeps };
         match Focus::of(spec, stored) {
             // The run of the case has already tried each way to overlap its two requests.
             _ if case.mode.overlap.is_some() => Plan { variations: 0, new_runs: None },
@@ -82,8 +82,8 @@ impl NewRuns {
         match self {
             // Each seed of a sweep brings many runs with targeted faults.
             NewRuns::Seeds { sweeps: true, .. } => report.seeds >= RUNS_MIN && report.swept.is_some(),
-            NewRuns::Seeds { effort, .. } => {
-                report.seeds >= if report.events >= effort.events { RUNS_MIN } else { effort.runs_max }
+            NewRuns::Seeds { events, .. } => {
+                report.seeds >= if report.events >= *events { RUNS_MIN } else { DEFAULT_SEEDS }
             }
             NewRuns::Targeted(focus) => report.swept.as_ref().is_some_and(|swept| focus.is_covered_by(swept)),
         }

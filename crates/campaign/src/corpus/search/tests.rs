@@ -60,7 +60,7 @@ impl Project {
 
     fn search(&self) -> Search<'_> {
         let Project { place, stop, .. } = self;
-        Search { place, jobs: NonZeroUsize::MIN, shrinking: None, seed_time: None, time: None, stop }
+        Search { place, jobs: NonZeroUsize::MIN, shrinking: None, seed_time: None, time: None, events: None, stop }
     }
 
     fn passed<'a>(&'a self, scenario: &'a Scenario) -> PassedCase<'a> {
