@@ -54,7 +54,7 @@ const RULES: [Rule; 38] = [
     // It has the only `unsafe` code in a test of a state machine.
     Rule { name: "intercept", inside: &[], outside: Only(&[]) },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
-    Rule { name: "sim", inside: &["intercept"], outside: Only(&["chacha20", "crc32c", "serde"]) },
+    Rule { name: "sim", inside: &["intercept"], outside: Only(&["crc32c", "rand_chacha", "serde"]) },
     // Checkers work for any implementation, so they know no core.
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
     // All adapters share this crate, so it knows no core. The loggers are optional.
@@ -200,6 +200,22 @@ fn crates_have_only_allowed_dependencies() {
             };
             assert!(allowed, "{} must not depend on {}", rule.name, name(dependency));
         }
+    }
+}
+
+#[test]
+fn core_keeps_the_five_packages_of_its_design() {
+    let packages = packages();
+    for (user, package) in [
+        ("sim", "rand_chacha"),
+        ("ring", "sha1"),
+        ("campaign", "serde_json"),
+        ("sim-tests", "proptest"),
+        ("systems", "insta"),
+    ] {
+        let dependencies = &packages.iter().find(|it| name(it) == user).expect("a member")["dependencies"];
+        let is_used = dependencies.as_array().expect("a list").iter().any(|it| name(it) == package);
+        assert!(is_used, "{user} must depend on {package}");
     }
 }
 
