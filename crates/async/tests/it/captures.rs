@@ -1,7 +1,7 @@
 //! Each process has a private copy of what its closure captures, so a program must not change that.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicPtr, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicPtr, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, RwLock};
 use std::thread;
 use std::time::Duration;
@@ -38,7 +38,9 @@ fn node_that_changes_a_captured_value_is_refused() {
     let count = AtomicU32::new(0);
     // The panic is only a consequence of the private copy.
     let panics = nodes("panics", move |_| assert_eq!(count.fetch_add(1, Ordering::SeqCst), 2));
-    for scenario in [set, items, listed, map, panics] {
+    let has_leader = Arc::new(AtomicBool::new(false));
+    let flag = nodes("flag", move |_| has_leader.store(true, Ordering::SeqCst));
+    for scenario in [set, items, listed, map, panics, flag] {
         assert_refused(&scenario, "");
     }
 }

@@ -10,7 +10,7 @@ use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time, is_hosted};
 
 use super::args::{Replay, TraceForm, WhichCase};
 use super::{CommandResult, Context, Error, Exit, Program, color, trace};
-use crate::corpus::search::{PassedCase, Tried, Verdict, accepted_digest};
+use crate::corpus::search::{ACCEPTED, PassedCase, Tried, Verdict, accepted_digest};
 use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, command_of};
 use crate::environment::wall::Stopwatch;
@@ -116,11 +116,17 @@ impl Context<'_> {
         errors.operation.pairs.line().into_iter().for_each(|line| eprintln!("  {line}"));
         let status = status_of(scenario, stored, &outcome);
         let mut passed = with_results(scenario, &saved, &outcome);
-        // Further runs would stop at the user's breakpoints.
-        let tried = if status == CaseStatus::NoLongerFails && arguments.break_at.is_none() {
+        // Further runs would stop at the user's breakpoints. And a case whose plan the user has changed may rightly pass.
+        let may_search = arguments.break_at.is_none() && !which.changes.concern_items();
+        let tried = if status == CaseStatus::NoLongerFails && may_search {
             let (path, stored, outcome) = (name.clone().into(), stored.clone(), outcome.clone());
             match self.search().run(&PassedCase { runs, path, stored, outcome, took }) {
                 Verdict::NotFound(tried) => Some(tried),
+                Verdict::Accepted => {
+                    eprintln!("sim: {name}: {ACCEPTED}");
+                    None
+                }
+                Verdict::Found(again) if !again.is_repeatable() => return Ok(self.offer(&runs, &again)),
                 Verdict::Found(again) => {
                     return self.save(arguments, || again.case()).map(|()| self.offer(&runs, &again));
                 }
@@ -146,14 +152,18 @@ impl Context<'_> {
     }
 
     /// Judges a commit by a stored case. An older commit may lack the scenario or a knob, or fail in another way. If a recorded fault
-    /// no longer strikes, the case passes for no reason.
+    /// no longer strikes, or a knob has another value, a pass proves nothing.
     fn bisect(&self, arguments: &Replay) -> Exit {
         let case = self.case("replay", &arguments.which);
         let Ok((stored, scenario)) = case else { return Exit::Untestable };
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let Ok(outcome) = runs.run(&stored.case) else { return Exit::Untestable };
+        let as_stored = arguments.which.case.as_ref().and_then(|path| corpus::read(&self.resolve(path)).ok());
+        let has_own_knobs = as_stored.is_none_or(|it| it.case.knobs == stored.case.knobs);
         match Failure::of(scenario, &stored, &outcome).map(|failure| failure.confirmed(&runs)) {
-            None if matches!(outcome.end, End::Passed) && lost(&stored, &outcome).is_none() => Exit::Clean,
+            None if matches!(outcome.end, End::Passed) && lost(&stored, &outcome).is_none() && has_own_knobs => {
+                Exit::Clean
+            }
             Some(failure) if is_sought(&failure, arguments, stored.found.as_ref()) => Exit::Safety,
             _ => Exit::Untestable,
         }

@@ -29,7 +29,7 @@ pub(crate) enum Migration {
 /// The result of a migrated case.
 pub(crate) enum Today {
     Fails,
-    /// It has recorded no failure.
+    /// It has recorded no failure, or the search cannot tell its failure from an accepted one.
     Passes,
     /// The search has not found its failure.
     Fixed(Tried),
@@ -54,6 +54,10 @@ pub(crate) fn migrate(runs: Runs<'_>, search: &Search<'_>, path: &Path, mut stor
             match search.run(&passed) {
                 // The recorded results stay, because they describe the run that has failed.
                 Verdict::NotFound(tried) => (passed.stored, Today::Fixed(tried)),
+                Verdict::Accepted => (passed.stored, Today::Passes),
+                Verdict::Found(again) if !again.is_repeatable() => {
+                    return Migration::Unchanged(CaseStatus::Failed(Box::new(again.failure)));
+                }
                 Verdict::Found(again) => {
                     changes.push(format!("found {} again in {}", again.failure.finding.signature, again.run));
                     (again.case(), Today::Fails)
@@ -66,8 +70,8 @@ pub(crate) fn migrate(runs: Runs<'_>, search: &Search<'_>, path: &Path, mut stor
     Migration::Updated { stored: Box::new(stored), changes, today }
 }
 
-/// Removes the knobs of the harness that the scenario no longer has, and returns the changes. Without the knob of its suite, a case would
-/// pass and test something else.
+/// Removes the knobs of the harness that the scenario no longer has, and returns the changes. The knob of a suite stays, because the
+/// case would otherwise run without its suite and pass.
 fn remove_unused_knobs(spec: &Spec, case: &mut Case) -> Vec<String> {
     let today = spec.expand(case.seed, &Expansion::default()).knobs;
     let is_needed = |name: &str| name == sim::knobs::SUITE_MS || free_knobs().any(|free| free == name);
@@ -76,7 +80,7 @@ fn remove_unused_knobs(spec: &Spec, case: &mut Case) -> Vec<String> {
     unused.map(|(name, value)| format!("removed knob `{name}` (was {value})")).collect()
 }
 
-/// A known case only fails by another failure than its own.
+/// Whether an unexpected failure is the one that the case has recorded. A known case expects its own failure, so any other is new.
 fn is_recorded(stored: &StoredCase, failure: &Failure) -> bool {
     stored.expect.finding().is_none()
         && stored.found.as_ref().is_some_and(|found| failure.shows(&found.signature, &found.identity))

@@ -62,6 +62,7 @@ pub(crate) fn decisions<'a>(runs: Runs<'a>, search: &Search<'_>) -> io::Result<V
         let Some(case) = passed.iter().find(|case| case.path == *path) else { continue };
         match search.run(case) {
             Verdict::NotFound(_) => {}
+            Verdict::Accepted => *decision = Decision::Keep,
             Verdict::Found(again) => *decision = Decision::Moved(case.runs, again),
             Verdict::Undecided(reason) => *decision = Decision::Review(CaseStatus::Undecided(reason)),
         }

@@ -11,7 +11,7 @@ use super::effort::Effort;
 use super::lines::found_line;
 use super::seeds::run_time;
 use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing, share};
-use crate::corpus::search::{FoundAgain, PassedCase, Search, Verdict};
+use crate::corpus::search::{ACCEPTED, FoundAgain, PassedCase, Search, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
@@ -19,7 +19,7 @@ use crate::run::failure::accepted;
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
 
-/// A quick round has no time limit to share, so its searches get this fraction of its own time.
+/// A quick round has no `--time`. Its searches may take the time of the round, divided by this number.
 const QUICK_SHARE: u32 = 4;
 
 /// A test runs after each edit, and most edits change the digests. So its searches share these events, of which each gets a minimum.
@@ -83,7 +83,7 @@ impl Pipeline<'_> {
         }
     }
 
-    /// Searches for the failures of these cases. That has a time of its own, so that the fresh seeds keep theirs.
+    /// Searches for the failures of these cases. The searches have their own time budget, so they take no time from the fresh seeds.
     pub(super) fn search_for_failures(&self, mut cases: Vec<PassedCase<'_>>, findings: &mut Findings<'_>) {
         // An expected or accepted failure changes no verdict, wherever it is now.
         cases.retain(|case| case.stored.expect == Expect::Pass);
@@ -97,6 +97,8 @@ impl Pipeline<'_> {
             }
             // The case of another command has a scenario of its own, about which the campaign says nothing.
             let own = findings.scenarios.iter().find(|result| std::ptr::eq(result.scenario, case.runs.scenario));
+            // A campaign without some kinds of fault may lack those of the case.
+            let own = own.filter(|_| self.campaign.expansion.without.is_empty());
             let search = Search { events, ..self.search(share(time, started.elapsed(), left)) };
             if let Some(verdict) = search.finish(&case, own.map(|result| &result.report)) {
                 self.add_verdict(&case, verdict, findings);
@@ -120,6 +122,7 @@ impl Pipeline<'_> {
             findings.stored.iter().position(|result| result.path == *path).expect("a case that passes has a result");
         match verdict {
             Verdict::NotFound(tried) => progress.print(&format!("{}: this case now passes: {tried}", case.display())),
+            Verdict::Accepted => progress.print(&format!("{}: {ACCEPTED}", case.display())),
             Verdict::Found(again) if again.is_expected => progress.print(&format!("{}, as expected", again.origin())),
             Verdict::Found(again) => findings.stored[at].failure = Some(self.moved_failure(runs.scenario, *again)),
             Verdict::Undecided(reason) => {

@@ -379,7 +379,7 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
 }
 
 fn expected(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Expect {
-    // A passed run of a scenario with an expected failure is stored as "pass", because its case has no failure to lose.
+    // A passed run of a scenario with an expected failure is stored as "pass", because it has not shown that failure.
     let Some(violation) = outcome.violation() else { return Expect::Pass };
     match &stored.expect {
         // Keep the mark of a known failure, or the case would count as a regression.

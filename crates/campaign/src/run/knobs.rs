@@ -21,7 +21,8 @@ impl Runs<'_> {
 }
 
 /// Drops the knobs that the scenario has removed, draws its new ones from the seed of the case, and moves each value into its range.
-/// Returns the changes. The knobs of the harness stay, because a case may lack them, and needs those that it has.
+/// Returns the changes. The knobs of the harness stay as they are: a missing one is off, and a present one may select a fault that the
+/// case needs.
 pub(crate) fn adapt(spec: &Spec, case: &mut Case) -> Vec<String> {
     let seed = case.seed;
     adapt_values(&mut case.knobs, &spec.knobs, |name| spec.expand(seed, &Expansion::default()).knobs.get(name).copied())

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::path::Path;
 
-use super::shape::typed_parts;
+use super::shape::{is_random, typed_parts};
 use super::values::{Grounds, Origin, REFERENCE, Values, is_common};
 use super::{is_variable, names, secrets_of, secrets_of_command, shell_words, syntax, unquoted};
 
@@ -34,6 +34,8 @@ impl Values {
         }
         let (marked, mut others): (Vec<_>, Vec<_>) = self.find(command).into_iter().partition(|it| it.is_in_keys);
         all.extend(marked.into_iter().map(|found| (found.range, UNNAMED.to_owned())));
+        // A name from source code can be the value of a variable too, and the next machine lacks that variable.
+        others.retain(|it| is_random(&command[it.range.clone()]));
         // The rest of a URL stays readable beside the placeholder of its password.
         others.retain(|it| !all.iter().any(|(range, _)| it.range.start < range.end && range.start < it.range.end));
         all.extend(others.iter().map(|found| (found.range.clone(), self.name_behind(found).to_owned())));

@@ -6,10 +6,13 @@ use std::{env, fs};
 /// The options whose value is the command of the tests or of a migration.
 const OF_TESTS: [&str; 4] = ["--suite", "--command", "--filter", "--migrate"];
 
-/// Returns the variables of the process, without those of Squall and those that name a directory as if it were a password.
+/// Returns the variables of the process, without those of Squall, those that describe the package under test, and those that name a
+/// directory as if it were a password.
 pub(super) fn variables() -> impl Iterator<Item = (String, String)> {
     let all = env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
-    all.filter(|(name, _)| !name.starts_with("SIM_") && !["PWD", "OLDPWD"].contains(&name.as_str()))
+    let is_public =
+        |name: &str| ["SIM_", "CARGO_PKG_", "NEXTEST_BINARY_"].iter().any(|prefix| name.starts_with(prefix));
+    all.filter(move |(name, _)| !is_public(name) && !["PWD", "OLDPWD"].contains(&name.as_str()))
 }
 
 /// Returns the base of the seeds. It can be a commit that another variable holds too, and printed commands repeat it.

@@ -18,7 +18,7 @@ use crate::run::StoredCase;
 /// The targeted fault of a stored case.
 pub(crate) struct Focus {
     /// The route of the request that the fault has disturbed, if the case records it.
-    pub(crate) request: Option<String>,
+    request: Option<String>,
     action: Action,
     /// The point at which the case injects it.
     point: String,
@@ -59,7 +59,7 @@ impl<'a> Sweep<'a> {
     /// Returns the faults within the request. If that is unknown or gone, returns those of all requests. Points with a name like the stored
     /// one come first, because a time limit may end the round.
     pub(super) fn focused_schedule(&self, focus: &Focus, base: Seed) -> SuiteSchedule<TargetedFault> {
-        let is_within_request = self.test_of_request(focus.request.as_deref());
+        let is_within_request = self.within_request(focus.request.as_deref());
         let (mut within, mut anywhere) = (Vec::new(), Vec::new());
         for (position, strike) in self.strikes.iter().enumerate() {
             for candidate @ (key, point, place) in self.places_of_settings(position) {
@@ -83,9 +83,9 @@ impl<'a> Sweep<'a> {
         SuiteSchedule::new([faults, Vec::new()], Vec::new(), 0)
     }
 
-    /// Returns a test of whether an occurrence follows a request of the suite to this route, or precedes its response. The sweep knows
-    /// only some of the suite's messages, so the test may also accept the occurrences of a neighbouring request.
-    fn test_of_request(&self, route: Option<&str>) -> impl Fn(&Occurrence) -> bool + use<> {
+    /// Returns a predicate for the occurrences that follow a request of the suite to this route, or precede its response. The sweep knows
+    /// only some of the suite's messages, so the predicate may also accept the occurrences of a neighbouring request.
+    fn within_request(&self, route: Option<&str>) -> impl Fn(&Occurrence) -> bool + use<> {
         let [requests, responses] = [PointKind::Request, PointKind::Answer].map(|kind| {
             let points = self.points.get(&kind).into_iter().flat_map(BTreeMap::values);
             let all = points.flat_map(|point| point.spread.iter().chain(point.further.iter().map(|place| &place.at)));

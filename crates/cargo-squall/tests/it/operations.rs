@@ -191,9 +191,12 @@ fn quick_round_is_the_search_for_a_fixed_write() {
 }
 
 #[test]
-fn case_of_a_fixed_write_passes_beside_the_same_mistake_in_another_request() {
+fn case_follows_a_renamed_request_and_ignores_the_bug_of_another_case() {
     let folder = clerk(SUITE, "careless", "twiceb twicea");
     folder.run("squall fuzz s.toml --quick --base 1 --jobs 1").shows(1, "repeated a write in `POST /twice");
-    folder.run("sed -i 's/ twicea//' load.sh").shows(0, "");
-    folder.run("squall replay s.toml $(grep -l twicea sim-seeds/s/*.json)").shows(0, "this case now passes");
+    folder.run("sed -i s/twicea/twicec/ load.sh").shows(0, "");
+    let replay = "squall replay s.toml $(grep -l twicea sim-seeds/s/*.json)";
+    folder.run(replay).shows(1, "repeated a write in `POST /twicec`");
+    folder.run("sed -i 's/ twicec//' load.sh").shows(0, "");
+    folder.run(replay).shows(0, "this case now passes");
 }

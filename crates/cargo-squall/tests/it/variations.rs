@@ -70,7 +70,7 @@ fn known_case_excuses_a_variation() {
     folder.run(CHECK).shows(1, "fails in the same way");
     let known = r#"s/"expect": "pass"/"expect": {"known": "sim::panic", "finding": "race.md"}/"#;
     folder.run(&format!("sed '{known}' target/sim/cases/s/*.new.json > sim-seeds/s/known.json")).shows(0, "");
-    folder.run(CHECK).shows(0, "known failure").shows(0, "as expected");
+    folder.run(CHECK).shows(0, "known failure").shows(0, "this case now passes");
 }
 
 #[test]

@@ -31,8 +31,9 @@ const MARKERS: [&str; 3] = ["PG_VERSION", "ibdata1", "WiredTiger"];
 /// A database in these directories belongs to an installed package, or to a tool.
 const OF_TOOLS: [&str; 7] = [".git", "node_modules", "site-packages", "vendor", ".venv", "venv", ".mypy_cache"];
 
-/// The same holds for a directory with one of these files, such as cargo's `target` or a virtual environment.
-const MARKERS_OF_TOOLS: [&str; 3] = ["CACHEDIR.TAG", "pyvenv.cfg", "conda-meta"];
+/// The same holds for a directory with one of these files, such as cargo's `target`. `pyvenv.cfg` is no marker, because a
+/// project can be its own virtual environment.
+const MARKERS_OF_TOOLS: [&str; 2] = ["CACHEDIR.TAG", "conda-meta"];
 
 /// A file or a directory with data, and the file by which git decides about it.
 struct Candidate {

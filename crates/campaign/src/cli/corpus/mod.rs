@@ -12,7 +12,7 @@ use sim::{Size, Time};
 use super::args::Ignored;
 use super::replay::ignoring;
 use super::{CommandResult, Context, Error, Exit};
-use crate::corpus::search::{PassedCase, Verdict};
+use crate::corpus::search::{ACCEPTED, PassedCase, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::run::flaky::TestId;
@@ -138,6 +138,7 @@ impl Context<'_> {
         let shown = self.place.shown(&case.path).display();
         match self.search().run(case) {
             Verdict::NotFound(tried) => print_line!("{shown}: this case now passes: {tried}"),
+            Verdict::Accepted => print_line!("{shown}: {ACCEPTED}"),
             Verdict::Found(again) if again.is_expected => print_line!("{}, as expected", again.origin()),
             Verdict::Found(again) => return self.offer(&case.runs, &again),
             Verdict::Undecided(reason) => {

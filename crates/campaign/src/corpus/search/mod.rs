@@ -43,7 +43,7 @@ use crate::environment::{Abandoned, Base, GRACE, Place, within};
 use crate::memo::Memo;
 use crate::report::Report;
 use crate::run::shrinking::ShrinkLimits;
-use crate::run::{Expect, Failure, Runs, StoredCase};
+use crate::run::{Expect, Failure, FailureClass, Runs, StoredCase};
 use crate::runner::{Campaign, Control};
 
 /// The real time after which a stage starts no further run, in addition to [`SLOWDOWN_MAX`] times the time of the case. Only slow programs
@@ -52,6 +52,9 @@ const STAGE_TIME: Duration = Duration::from_secs(60);
 
 /// Without another limit, one run gets the [`GRACE`], and this multiple of the real time of the case.
 const SLOWDOWN_MAX: u32 = 10;
+
+/// The words for [`Verdict::Accepted`], to follow the name of the case.
+pub(crate) const ACCEPTED: &str = "the case passes, but a similar run has an accepted failure of the same kind";
 
 /// A stored case that [no longer fails](super::CaseStatus::NoLongerFails), and its run.
 pub(crate) struct PassedCase<'a> {
@@ -73,7 +76,7 @@ pub(crate) struct Search<'a> {
     pub(crate) seed_time: Option<Duration>,
     /// The real time after which no further run starts. A later campaign continues the search.
     pub(crate) time: Option<Duration>,
-    /// The same as a number of events, which only the variations count.
+    /// Like `time`, but in events. It limits only the variations.
     pub(crate) events: Option<u64>,
     pub(crate) stop: &'a AtomicBool,
 }
@@ -83,7 +86,9 @@ pub(crate) enum Verdict {
     /// No run has the failure.
     NotFound(Tried),
     Found(Box<FoundAgain>),
-    /// A variation was abandoned, for this reason.
+    /// Another run has a failure that the user has accepted, and that may be the one of this case.
+    Accepted,
+    /// A run of the search has no outcome, for this reason.
     Undecided(String),
 }
 
@@ -91,7 +96,7 @@ pub(crate) enum Verdict {
 pub(crate) struct FoundAgain {
     /// It is confirmed. Its case has the expectation and the note of the stored one, and so can replace it.
     pub(crate) failure: Failure,
-    /// Whether the stored case expects the failure, the user has accepted it, or it is only an incident.
+    /// Whether the stored case expects the failure, or it is only an incident.
     pub(crate) is_expected: bool,
     /// The words for its run, such as `variation 7`.
     pub(crate) run: String,
@@ -120,12 +125,18 @@ impl FoundAgain {
         format!("{} passes, but {} fails in the same way", self.old.display(), self.run)
     }
 
+    /// Whether the new case can replace the stored one. A case whose runs differ would lose the record of its own failure.
+    #[cfg(feature = "cli")]
+    pub(crate) fn is_repeatable(&self) -> bool {
+        self.failure.class != FailureClass::Divergence
+    }
+
     /// Returns the new case.
     pub(crate) fn case(&self) -> StoredCase {
         StoredCase { expect: self.failure.stored.expect.clone(), ..with_origin(&self.failure, "a search") }
     }
 
-    /// Writes the new case below a directory, and returns its file. The corpus would grow with each edit, so this is another directory.
+    /// Writes the new case below a directory, and returns its file. If new cases went into the corpus, it would grow with each edit.
     pub(crate) fn write(&self, directory: &Path) -> io::Result<PathBuf> {
         let path = outside_of_corpus(directory, &self.failure.stored.case, &self.old, "new.json");
         write(&path, &self.case()).map(|()| path)
@@ -208,9 +219,12 @@ impl<'a> Searcher<'a> {
     fn run_campaign(&mut self, new_runs: &NewRuns) -> Option<Verdict> {
         let PassedCase { runs, stored, .. } = self.case;
         let report = self.report_of(new_runs);
+        // An edit may have renamed the request. The round has then tried all requests.
+        self.sought.request.take_if(|route| !report.incidents.routes.has(route));
+        let faults = new_runs.faults(self.sought.request);
         let failures = report.failures.iter().map(|failed| &failed.failure);
         let of_failures = failures.filter(|it| self.sought.may_become(it)).map(|it| (*it.stored).clone());
-        // An incident fails no run of a campaign. Its own case ends there, and so shows it.
+        // An incident fails no run of a campaign, so only a run of the incident's own case turns it into a failure.
         let incidents = report.incidents.all().iter().filter(|seen| self.sought.may_be_incident(&seen.error));
         let memo = Memo::default();
         let again = |StoredCase { case, swept_fault, request, .. }| {
@@ -225,9 +239,16 @@ impl<'a> Searcher<'a> {
                 Some(limits) => limits.shrink(runs, failure, self.search.stop).0,
                 None => failure,
             };
-            return Some(self.found(failure, format!("a new run with {}", new_runs.faults())));
+            return Some(self.found(failure, format!("a new run with {faults}")));
         }
-        self.tried.new_runs = Some((report.runs(), new_runs.faults()));
+        if report.incidents.accepted.iter().any(|name| Some(name.as_ref()) == self.case.path.file_stem()) {
+            return Some(Verdict::Accepted);
+        }
+        let abandoned = report.abandoned.as_ref().filter(|_| !self.is_cut_short()).map(|it| &it.reason);
+        if let Some(reason) = report.error.as_ref().map(|error| &error.reason).or(abandoned) {
+            return Some(Verdict::Undecided(format!("it passes, but a new run with {faults} has no result: {reason}")));
+        }
+        self.tried.new_runs = Some((report.runs(), faults));
         self.tried.other_failures += report.unaccepted().map(|failed| failed.hits).sum::<u64>();
         self.tried.is_cut_short = self.is_cut_short();
         None
@@ -259,14 +280,18 @@ impl<'a> Searcher<'a> {
 
     fn found(&self, mut failure: Failure, run: String) -> Verdict {
         let PassedCase { runs, path, stored, .. } = self.case;
+        // Only shrinking could tell the failure of a state machine from a known one with its signature and identity.
+        let may_be_known =
+            stored.expect == Expect::Pass && failure.finding.causes.is_none() && failure.test().is_none();
+        if may_be_known && is_known(&failure, &self.search.place.corpus, runs) {
+            return Verdict::Accepted;
+        }
         failure.stored.accepted_digest = None;
         if stored.expect.finding().is_some() {
             failure = failure.keeping_message();
         }
-        // A known case with this signature and identity would excuse each later run too.
-        let is_expected = stored.expect != Expect::Pass
-            || failure.is_incident()
-            || is_known(&failure, &self.search.place.corpus, runs);
+        let is_expected =
+            failure.class != FailureClass::Divergence && (stored.expect != Expect::Pass || failure.is_incident());
         let old = self.search.place.shown(path).to_owned();
         Verdict::Found(Box::new(FoundAgain { failure, is_expected, run, old }))
     }

@@ -1,6 +1,6 @@
 //! The runs with which a search looks for the failure of each kind of case.
 //!
-//! All limits here are counts, so that a search has the same result on each machine.
+//! These limits are counts, so a search has the same result on each machine that is fast enough to reach them.
 
 use sim::sweep::{Sweeps, is_variant};
 use sim::{Expansion, FaultKind, Spec, is_hosted};
@@ -13,7 +13,7 @@ use crate::runner::{Campaign, Control};
 use crate::scenario::Scenario;
 use crate::sweep::Focus;
 
-/// The variations of a hosted program miss a race that shows in one run of 100 less often than once in 100 times.
+/// 500 variations find a race that shows in 1 of 100 runs with a probability of 99 %.
 const HOSTED: Effort = Effort { variations_max: 500, events: 100_000 };
 
 /// An event of a state machine costs far less than one of a hosted program.
@@ -89,12 +89,12 @@ impl NewRuns {
         }
     }
 
-    /// Names their faults, to follow "a run with".
-    pub(super) fn faults(&self) -> String {
-        match self {
-            NewRuns::Seeds { .. } => "the same kinds of fault".to_owned(),
-            NewRuns::Targeted(Focus { request: Some(request), .. }) => format!("the same fault in `{request}`"),
-            NewRuns::Targeted(_) => "the same fault at another request".to_owned(),
+    /// Names their faults, to follow "a run with". `request` is the route to which they were confined.
+    pub(super) fn faults(&self, request: Option<&str>) -> String {
+        match (self, request) {
+            (NewRuns::Seeds { .. }, _) => "the same kinds of fault".to_owned(),
+            (NewRuns::Targeted(_), Some(request)) => format!("the same fault in `{request}`"),
+            (NewRuns::Targeted(_), None) => "the same fault at other points".to_owned(),
         }
     }
 }

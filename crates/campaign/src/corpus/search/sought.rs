@@ -4,7 +4,7 @@ use std::path::Path;
 
 use sim::{Case, ServiceError};
 
-use crate::corpus::known::{accepted_in, shows_another};
+use crate::corpus::known::{accepted_in, recorded, shows_another};
 use crate::corpus::{list, read};
 use crate::run::errors::ServerError;
 use crate::run::{Expect, Failure, StoredCase};
@@ -18,6 +18,10 @@ pub(super) struct SoughtFailure<'a> {
     accepted: Option<AcceptedCase>,
     /// The failures of servers that other stored cases have recorded. The fix of one bug must turn its case green while another is open.
     others: Vec<Symptom>,
+    /// The findings that other stored cases accept. Only campaigns give these to the scenario.
+    accepted_elsewhere: Vec<AcceptedCase>,
+    /// The request in which the failure must be.
+    pub(super) request: Option<&'a str>,
 }
 
 /// What tells two failures of servers with one signature apart: the service with its error, and the hash of the message if a case keeps it.
@@ -43,9 +47,14 @@ impl<'a> SoughtFailure<'a> {
     pub(super) fn of(stored: &'a StoredCase, corpus: &Path) -> SoughtFailure<'a> {
         // The command that runs the stored cases reports any that cannot be read.
         let all = list(corpus, &stored.case.scenario).unwrap_or_default().into_iter().flat_map(|path| read(&path));
-        let others = all.filter(|other| signature(other) == signature(stored)).filter_map(|other| Symptom::of(&other));
-        let others = others.filter(|other| Some(*other) != Symptom::of(stored)).collect();
-        SoughtFailure { stored, accepted: accepted_in("", stored), others }
+        let all = Vec::from_iter(all.filter(|other| signature(other) == signature(stored)));
+        SoughtFailure {
+            stored,
+            accepted: accepted_in("", stored),
+            others: all.iter().filter_map(Symptom::of).filter(|other| Some(*other) != Symptom::of(stored)).collect(),
+            accepted_elsewhere: all.iter().filter_map(|other| recorded("", other)).collect(),
+            request: stored.request.as_deref(),
+        }
     }
 
     /// Whether this is the failure. An edit can change its words, so each failure of the same property counts, unless it is in another
@@ -60,9 +69,10 @@ impl<'a> SoughtFailure<'a> {
                 accepted.may_move_to(finding, &suspects) && !shows_another(self.stored, finding)
             }
             None if failure.accepted.is_some() => false,
+            None if self.accepted_elsewhere.iter().any(|it| it.covers(finding, &failure.suspects())) => false,
             None if Symptom::of(self.stored).is_some_and(|own| own.is_in(failure)) => true,
             None => {
-                self.stored.request.as_ref().zip(new.request.as_ref()).is_none_or(|(own, other)| own == other)
+                self.request.zip(new.request.as_deref()).is_none_or(|(own, other)| own == other)
                     && !self.others.iter().any(|other| other.is_in(failure))
             }
         }

@@ -46,7 +46,7 @@ impl fmt::Display for Tried {
             write!(f, "; {} failed in another way", counted(self.other_failures, "run"))?;
         }
         if self.is_cut_short {
-            f.write_str("; the search was cut short, and the next campaign continues it")?;
+            f.write_str("; the search was cut short, and `replay` runs all of it")?;
         }
         Ok(())
     }
@@ -66,7 +66,7 @@ mod tests {
         );
         assert_eq!(
             Tried { is_cut_short: true, ..Tried::default() }.to_string(),
-            "its failure did not appear in its own run; the search was cut short, and the next campaign continues it"
+            "its failure did not appear in its own run; the search was cut short, and `replay` runs all of it"
         );
     }
 }

@@ -98,6 +98,11 @@ impl RouteTally {
         self.0.keys().next().map(|(route, _)| route)
     }
 
+    /// Whether a fault has disturbed a request to this route.
+    pub(crate) fn has(&self, route: &str) -> bool {
+        self.0.keys().any(|(own, _)| own.route == route)
+    }
+
     /// Counts a run.
     pub fn add(&mut self, route: Route, entry: RouteEntry) {
         *self.0.entry((route, entry)).or_default() += 1;

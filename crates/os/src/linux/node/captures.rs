@@ -113,7 +113,8 @@ impl Memory {
     fn is_mutable(&self, value: &[usize]) -> bool {
         match value {
             [] => false,
-            [first, rest @ ..] => (rest.is_empty() || *first as u8 == 0) && self.block_len(*first).is_none(),
+            [_] => true,
+            [first, ..] => *first as u8 == 0 && self.block_len(*first).is_none(),
         }
     }
 
@@ -131,7 +132,8 @@ impl Memory {
     }
 
     fn region(&self, start: usize, words: &[usize], owner: Option<usize>) -> Region {
-        let unless_pointer = |word: &usize| self.word(*word).is_none().then_some(*word);
+        // The padding beside a sole `AtomicBool` can be the rest of a stale pointer.
+        let unless_pointer = |word: &usize| (words.len() == 1 || self.word(*word).is_none()).then_some(*word);
         Region { start, words: words.iter().map(unless_pointer).collect(), owner }
     }
 
