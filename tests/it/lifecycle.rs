@@ -244,7 +244,8 @@ fn prune_removes_only_similar_and_idle_cases() {
     assert!(lines[2].starts_with("2 removed, 4 kept in "), "{}", lines[2]);
     let review = "sim: REVIEW sim-seeds/canary/newer.json: format 1000 is too new: expected at most 2\n";
     assert_eq!(pruned.stderr, review);
-    let files = desk.files();
+    let mut files = desk.files();
+    files.retain(|file| file.starts_with("sim-seeds/"));
     assert!(!files.iter().any(|file| file.contains("/copy.") || file.contains("/gone.")), "files remain: {files:?}");
     assert!(files.contains(&file), "the best case must stay: {files:?}");
 }

@@ -222,6 +222,7 @@ impl Context<'_> {
 
     fn carry_out(&self, command: Command) -> CommandResult {
         self.scenarios.iter().try_for_each(Unfit::if_oversize)?;
+        self.scenarios.iter().for_each(|scenario| crate::secrets::note_public(scenario.name()));
         command.check_outputs(&self.program.path("".as_ref()), &self.place, self.scenarios)?;
         match command {
             Command::Fuzz(arguments) => self.fuzz(&arguments),

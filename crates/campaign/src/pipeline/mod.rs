@@ -160,6 +160,7 @@ impl Pipeline<'_> {
     /// Runs all stages.
     pub(crate) fn run<'a>(&self, scenarios: &[&'a Scenario], seeds: Seeds<'_>) -> Findings<'a> {
         let mut findings = Findings::default();
+        scenarios.iter().for_each(|scenario| crate::secrets::note_public(scenario.name()));
         scenarios.iter().for_each(|scenario| corpus::read_known_findings(&self.place.corpus, scenario));
         let with_corpus = if matches!(seeds, Seeds::Shard) { &[] } else { scenarios };
         let passed = with_corpus.iter().flat_map(|scenario| self.run_corpus(scenario, &mut findings)).collect();

@@ -12,17 +12,17 @@ use super::order::{Sender, order};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 use super::{AMBIGUOUS_TRIES, Sweep, has_suite};
-use crate::report::swept::Swept;
 use crate::run::StoredCase;
 
 /// The targeted fault of a stored case.
 pub(crate) struct Focus {
     /// The route of the request that the fault has disturbed, if the case records it.
     request: Option<String>,
-    action: Action,
+    pub(crate) action: Action,
     /// The point at which the case injects it.
     point: String,
-    is_brief: bool,
+    /// Whether its run ends early, as those of a first round do.
+    pub(crate) is_brief: bool,
     pub(super) sequel: Sequel,
     pub(super) seeks_leak: bool,
 }
@@ -42,12 +42,6 @@ impl Focus {
             sequel: if is_repeated { Sequel::Repeat } else { Sequel::None },
             seeks_leak: mode.examination == Some(Examination::Leak),
         })
-    }
-
-    /// Whether the first round of another sweep is complete, and has injected this fault.
-    pub(crate) fn is_covered_by(&self, swept: &Swept) -> bool {
-        let (done, all) = swept.first_round_progress;
-        self.is_brief && done >= all && swept.actions.contains(&self.action)
     }
 }
 

@@ -7,7 +7,7 @@ fn run(keys: &str, script: &str) -> Ended {
     let text =
         format!("services:\n  a:\n    image: db\n    {keys}\n    command:\n      - |\n        {script}; exec sleep 99");
     let folder = project(&text);
-    folder.write("raw.env", "# A comment.\n  RAW=\"$A\" # b \nKEPT\n");
+    folder.write("raw.env", "# A comment.\n  RAW=\"$A\" # a long comment \nKEPT\n");
     squall(&folder, "run")
 }
 
@@ -39,7 +39,10 @@ fn limits_reach_the_program() {
         echo $(ulimit -n) $(ulimit -Hn) $(ulimit -c) $(ulimit -s) $(ulimit -Hl) $$backlog $$tasks \"$$RAW$$KEPT\"; \
         (sleep 1 & echo third; sleep 1 & echo fourth)";
     let ended = run(keys, script);
-    ended.shows(0, "| 50 99 unlimited 1024 2 7 3 \"$A\" # b 1\n").shows(0, "| third").shows(0, "Cannot fork");
+    ended
+        .shows(0, "| 50 99 unlimited 1024 2 7 3 \"$A\" # a long comment 1\n")
+        .shows(0, "| third")
+        .shows(0, "Cannot fork");
     assert!(!ended.text.contains("| fourth"));
 }
 

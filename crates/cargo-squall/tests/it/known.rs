@@ -125,7 +125,7 @@ fn migration_leaves_a_known_case_with_the_error_that_was_accepted() {
     case["kept_message"] = json!(1);
     case["found"].as_object_mut().unwrap().remove("causes");
     folder.write(file, case.to_string());
-    folder.run("squall corpus migrate s.toml").shows(6, "sim::stopped");
+    folder.run("squall corpus migrate s.toml").shows(1, "sim::stopped");
     assert_eq!(read(), case);
 }
 

@@ -86,7 +86,7 @@ fn another_timeout_hides_no_bug_and_the_fix_passes() {
     let test = format!("'{}' {} --exact --nocapture", program.display(), thread::current().name().unwrap());
     folder.run(&format!("FIRST_MS=50 SIM_BASE=4 SIM_JOBS=1 {test}")).shows(101, "FAILED election");
     let stored = format!("SIM_CASE=$(ls sim-seeds/election/*.json) {test}");
-    folder.run(&format!("FIRST_MS=120 {stored}")).shows(101, "fails with the same property");
+    folder.run(&format!("FIRST_MS=120 {stored}")).shows(101, "fails in the same way");
     folder.run(&format!("FIRST_MS=120 SYNCS=1 {stored}")).shows(0, ".json passed");
 }
 

@@ -193,7 +193,7 @@ fn quick_round_is_the_search_for_a_fixed_write() {
 #[test]
 fn case_follows_a_renamed_request_and_ignores_the_bug_of_another_case() {
     let folder = clerk(SUITE, "careless", "twiceb twicea");
-    folder.run("squall fuzz s.toml --quick --base 1 --jobs 1").shows(1, "repeated a write in `POST /twice");
+    folder.run("squall fuzz s.toml --seeds 1 --base 1 --jobs 1").shows(1, "repeated a write in `POST /twicea`");
     folder.run("sed -i s/twicea/twicec/ load.sh").shows(0, "");
     let replay = "squall replay s.toml $(grep -l twicea sim-seeds/s/*.json)";
     folder.run(replay).shows(1, "repeated a write in `POST /twicec`");

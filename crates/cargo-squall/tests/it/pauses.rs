@@ -54,6 +54,8 @@ fn node_outside_of_the_core_stays_paused_and_its_kernel_falls_silent() {
         .shows(1, "s::check");
     let mut case: Value = serde_json::from_slice(&fs::read(folder.0.join("case.json")).unwrap()).unwrap();
     case["plan"]["heal"]["core"] = json!(["n2", "n3"]);
+    // The recorded failure belongs to the unchanged case.
+    case["found"] = Value::Null;
     folder.write("case.json", case.to_string());
     let ended = folder.run("squall replay s.toml case.json --trace text");
     assert_eq!(ended.shows(0, "gets SIGSTOP").text.matches("awake").count(), 2, "{}", ended.text);

@@ -48,7 +48,7 @@ use crate::runner::{Campaign, Control};
 
 /// The real time after which a stage starts no further run, in addition to [`SLOWDOWN_MAX`] times the time of the case. Only slow programs
 /// reach it, because the events of a run say little about its cost.
-const STAGE_TIME: Duration = Duration::from_secs(60);
+const STAGE_TIME: Duration = Duration::from_secs(30);
 
 /// Without another limit, one run gets the [`GRACE`], and this multiple of the real time of the case.
 const SLOWDOWN_MAX: u32 = 10;

@@ -22,6 +22,9 @@ const STATE_MACHINE: Effort = Effort { variations_max: 4_000, events: 2_000_000 
 /// The variations, and the seeds, that even a long case gets.
 const RUNS_MIN: u64 = 8;
 
+/// A fresh seed of executables boots them, which costs far more than its few events show.
+const SEEDS_OF_EXECUTABLES: u64 = 32;
+
 struct Effort {
     variations_max: u64,
     /// The limit of each stage.
@@ -36,7 +39,7 @@ pub(super) struct Plan {
 /// The second stage of a search.
 pub(super) enum NewRuns {
     /// Fresh seeds with only the kinds of fault that the case has.
-    Seeds { kinds: Vec<FaultKind>, events: u64, sweeps: bool },
+    Seeds { kinds: Vec<FaultKind>, count: u64, events: u64, sweeps: bool },
     /// The targeted fault of the case, at each point of its request.
     Targeted(Focus),
 }
@@ -47,7 +50,8 @@ impl Plan {
         let (case, effort) = (&stored.case, if is_hosted(spec) { HOSTED } else { STATE_MACHINE });
         let variations = (effort.events / events.max(1)).clamp(RUNS_MIN, effort.variations_max);
         let sweeps = is_variant(case) && Sweeps::of(spec) != Sweeps::Never;
-        let seeds = NewRuns::Seeds { kinds: case.fault_kinds(), events: effort.events, sweeps };
+        let count = if spec.has_executables { SEEDS_OF_EXECUTABLES } else { DEFAULT_SEEDS };
+        let seeds = NewRuns::Seeds { kinds: case.fault_kinds(), count, events: effort.events, sweeps };
         match Focus::of(spec, stored) {
             // The run of the case has already tried each way to overlap its two requests.
             _ if case.mode.overlap.is_some() => Plan { variations: 0, new_runs: None },
@@ -82,10 +86,13 @@ impl NewRuns {
         match self {
             // Each seed of a sweep brings many runs with targeted faults.
             NewRuns::Seeds { sweeps: true, .. } => report.seeds >= RUNS_MIN && report.swept.is_some(),
-            NewRuns::Seeds { events, .. } => {
-                report.seeds >= if report.events >= *events { RUNS_MIN } else { DEFAULT_SEEDS }
+            NewRuns::Seeds { count, events, .. } => {
+                report.seeds >= if report.events >= *events { RUNS_MIN } else { *count }
             }
-            NewRuns::Targeted(focus) => report.swept.as_ref().is_some_and(|swept| focus.is_covered_by(swept)),
+            NewRuns::Targeted(focus) => report.swept.as_ref().is_some_and(|swept| {
+                let (done, all) = swept.first_round_progress;
+                focus.is_brief && done >= all && swept.actions.contains(&focus.action)
+            }),
         }
     }
 
