@@ -208,7 +208,10 @@ impl Values {
         let is_secret = is_certain || is_cut_at_dot || is_telling();
         let is_in = |texts: &BTreeSet<String>| texts.iter().any(|text| text.contains(piece));
         let is_in_keys = is_certain && whole.is_in_keys;
-        (is_secret && !is_in(&self.public) && (is_in_keys || !is_in(&self.ordinary))).then_some(Found {
+        // A command or a page has a public name in its own spelling.
+        let is_public =
+            || is_in(&self.public) || self.public.iter().any(|it| it.contains(&self.secrets[whole.secret].value));
+        (is_secret && !is_public() && (is_in_keys || !is_in(&self.ordinary))).then_some(Found {
             range,
             is_in_keys,
             form,
