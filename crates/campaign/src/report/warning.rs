@@ -29,6 +29,7 @@ impl Warning {
     }
 
     /// Returns the name by which the user accepts it. Each test, command and goal has its own, so that the next broken one is news.
+    #[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only commands write an acceptance"))]
     pub(crate) fn name(&self) -> String {
         match &self.subject {
             Some(subject) => concealed(&masked_for_key(&format!("{}: {subject}", self.check))),

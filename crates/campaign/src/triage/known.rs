@@ -36,7 +36,6 @@ impl AcceptedCase {
 
     /// Whether the acceptance may move to the case of this finding. With a further class of fault, that case could show another bug,
     /// and would cover more.
-    #[cfg(any(feature = "cli", test))]
     pub(crate) fn may_move_to(&self, today: &Finding, suspects: &SuspectedFaults) -> bool {
         let symptom = today.causes.as_ref().map(|it| it.symptom);
         let has_symptom = match self.kept_message {
