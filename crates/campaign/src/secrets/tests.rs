@@ -188,7 +188,7 @@ fn path_of_an_old_case_loses_the_home_directory_of_any_user() {
     for (path, expected) in [
         ("/home/ann/.local/lib", "[home]/.local/lib"),
         ("/home/ann", "[home]"),
-        ("/root/.cache/", "[home]/.cache/"),
+        ("/root", "[home]"),
         ("/rootfs/a", "/rootfs/a"),
         ("/home/", "/home/"),
         ("/home/linuxbrew/bin", "/home/linuxbrew/bin"),
