@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
-use std::path::Path;
 use std::process::Stdio;
 use std::time::SystemTime;
 
@@ -13,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::child;
 use crate::error::Error;
 use crate::project::{Program, Project};
+use crate::sources::Definitions;
 use crate::test::{Test, command};
 
 /// The found tests of each program, by its path.
@@ -46,7 +46,7 @@ pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), Error> {
         let built = fs::metadata(&program.path).and_then(|file| file.modified()).ok();
         let found = match known.0.get(&name) {
             Some(found) if found.built.is_some() && found.built == built => found.clone(),
-            _ => search(program, built, &project.scratch).map_err(|error| Error::about(&name, error))?,
+            _ => search(program, built, project).map_err(|error| Error::about(&name, error))?,
         };
         if found.has_died {
             left_out.push(format!("tests of {}", program.package));
@@ -72,18 +72,29 @@ pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), Error> {
     Ok((tests, left_out))
 }
 
-/// Runs all tests of a program once, because only `check()` knows its scenario. Each `check()` adds a line to a file, and returns
+/// Runs the tests of a program once, because only `check()` knows its scenario. Each `check()` adds a line to a file, and returns
 /// at once. Other tests can take long, so programs without any `check()` do not run.
-fn search(program: &Program, built: Option<SystemTime>, scratch: &Path) -> io::Result<Found> {
+fn search(program: &Program, built: Option<SystemTime>, project: &Project) -> io::Result<Found> {
     if memchr::memmem::find(&fs::read(&program.path)?, MARKER.as_bytes()).is_none() {
         return Ok(Found { built, ..Found::default() });
     }
-    let name = program.path.display();
+    let (name, scratch) = (program.path.display(), &project.scratch);
     eprintln!("   Searching {name} for simulations");
     fs::create_dir_all(scratch)?;
     let [list, log] = ["found", "searched"].map(|kind| scratch.join(format!("{kind}-{}.txt", std::process::id())));
     fs::write(&list, "")?;
     let mut command = command(program, None, &Handover::Find(list.clone()));
+    let ignored = ignored(program)?;
+    let definitions = (!ignored.is_empty()).then(|| Definitions::of_program(&program.path, &project.root));
+    command.arg("--exact");
+    for test in &ignored {
+        match definitions.as_ref().and_then(|it| it.can_check(test)) {
+            Some(true) => continue,
+            Some(false) => {}
+            None => eprintln!("sim: the ignored test `{test}` is not searched, because a macro generates it"),
+        }
+        command.args(["--skip", test]);
+    }
     // A pipe would stay open as long as any process that a test has left behind.
     let status = child::run(command.stdin(Stdio::null()).stdout(File::create(&log)?).stderr(Stdio::null()))?.status;
     let (text, printed) = (fs::read_to_string(&list)?, fs::read(&log)?);
@@ -109,7 +120,6 @@ fn search(program: &Program, built: Option<SystemTime>, scratch: &Path) -> io::R
         eprintln!("sim: test `{test}` fails before any `check()`: any simulation in this test is left out");
     }
     // An ignored test may need a database, for example. Any other one fails `cargo test` too.
-    let ignored = if failed.is_empty() { Vec::new() } else { ignored(program)? };
     let broken = failed.iter().map(|test| (*test).to_owned()).filter(|test| !ignored.contains(test)).collect();
     Ok(Found { built: built.filter(|_| !has_died && failed.is_empty()), tests, has_died, broken })
 }
@@ -138,9 +148,9 @@ mod tests {
     fn search_that_dies_is_repeated() {
         let fake = Fake::new(
             "search",
-            "printf 'lock\\tholds\\nqueue\\t\\n' >> \"$(order | cut -d '\"' -f 4)\"; kill -ABRT $$",
+            "[ $1 = --list ] && exit; printf 'lock\\tholds\\nqueue\\t\\n' >> \"$(order | cut -d '\"' -f 4)\"; kill -ABRT $$",
         );
-        let found = search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.directory).expect("the program starts");
+        let found = search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.project()).expect("the program starts");
         let [lock, queue] = [("lock", "holds"), ("queue", "")].map(|(one, other)| (one.to_owned(), other.to_owned()));
         assert_eq!(found, Found { built: None, tests: vec![lock, queue], has_died: true, broken: Vec::new() });
         let (tests, left_out) = tests(&fake.project()).expect("there is a test");
@@ -157,9 +167,22 @@ mod tests {
                 name,
                 &format!("[ $1 = --list ] && exit; {found}; printf 'failures:\\n    {failed}\\n\\n'; exit 101"),
             );
-            search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.directory).expect("the program starts").built
+            search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.project()).expect("the program starts").built
         };
         assert_eq!((built("before", "other"), built("after", "holds")), (None, Some(SystemTime::UNIX_EPOCH)));
+    }
+
+    #[test]
+    fn ignored_test_runs_only_if_it_can_call_check() {
+        let fake = Fake::new(
+            "ignored",
+            "[ $1 = --list ] && printf '%s: test\\n' slow drops_tables generated && exit; echo \"$*\" > arguments",
+        );
+        fs::write(fake.directory.join("program.d"), "program: a b.rs\n\na\\ b.rs:\n").unwrap();
+        fs::write(fake.directory.join("a b.rs"), "fn slow() { a().check() } fn drops_tables() {}").unwrap();
+        search(&fake.program, None, &fake.project()).expect("the program starts");
+        let arguments = fs::read_to_string(fake.directory.join("arguments")).unwrap();
+        assert_eq!(arguments, "--include-ignored --exact --skip drops_tables --skip generated\n");
     }
 
     #[test]

@@ -45,6 +45,7 @@ mod project;
 #[cfg(test)]
 mod reference;
 mod session;
+mod sources;
 mod squall;
 mod test;
 mod users;

@@ -100,6 +100,11 @@ pub fn copy_of_program(_: impl IntoIterator<Item: AsRef<OsStr>>) -> io::Result<C
     Err(io::ErrorKind::Unsupported.into())
 }
 
+/// Returns `false`, because no node runs.
+pub fn has_open(_: &str) -> bool {
+    false
+}
+
 /// Is never called, because no node runs.
 pub fn start_with(_: Vec<CString>, _: Vec<CString>, _: Vec<CString>) {
     unreachable!("no node runs on this platform")

@@ -55,7 +55,7 @@ pub use platform::{
     watch_panics,
 };
 pub use platform::{
-    arguments, call_name, cannot_start, copy_of_program, describe_real, exec, has_disk_error, host_limits,
+    arguments, call_name, cannot_start, copy_of_program, describe_real, exec, has_disk_error, has_open, host_limits,
     is_instrumented, start_with, variables, watch_captures,
 };
 

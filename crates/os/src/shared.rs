@@ -20,6 +20,8 @@ pub struct Source {
     pub volume: VolumeId,
     /// The path from its [root](Self::root). It has at least one name, because a whole volume can be one file.
     pub path: String,
+    /// Whether only one container may write to the volume.
+    pub has_one_writer: bool,
 }
 
 impl Source {
@@ -58,6 +60,8 @@ pub enum Act {
     Event(u32, String),
     /// Watches it for these events.
     Watch(u32),
+    /// Syncs it.
+    Sync,
     /// Begins a use.
     Begin(Use),
     /// Has ended a use.

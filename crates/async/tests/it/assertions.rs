@@ -36,6 +36,13 @@ fn true_assertions_are_goals_and_touch_no_disk() {
     assert_eq!((run.outcome.activity.disk_requests, run.lines.len()), (0, 0));
 }
 
+#[test]
+fn use_of_the_sdk_before_the_nodes_start_is_refused() {
+    antithesis_sdk::antithesis_init();
+    let run = calmly(asserting("early", -2));
+    assert!(run.violation().message().contains("uses the Antithesis SDK before `check()`"), "{:?}", run.violation());
+}
+
 /// With a thousand seeds, the large stock would be a missed goal.
 #[test]
 fn check_runs_no_further_seeds_for_an_assertion() {

@@ -1,7 +1,7 @@
 //! Judges whether the seeds of a scenario tested enough.
 
 use sim::UNREAD;
-use sim::labels::PASSED_LABEL;
+use sim::labels::{PASSED_LABEL, UNTESTED_SYNCS};
 
 use crate::promise::judges_data;
 use crate::quantity::counted;
@@ -30,8 +30,10 @@ impl Warning {
             all.extend(report.unanswered_so_far());
             all.extend(report.gaps());
         }
-        if report.is_never_judged() {
-            all.push(Warning::new(HealthCheck::NeverJudged, format!("a checker gave up in each of {seeds} seeds")));
+        all.extend(report.mostly_unjudged());
+        if report.total(UNTESTED_SYNCS) > 0 {
+            let seen = "a service syncs files on a volume that another service reads, and no crash loses a write there";
+            all.push(Warning::new(HealthCheck::SyncsNotTested, seen));
         }
         all.extend(Warning::of_sweep(report));
         let ignored = &report.health_data.ignored;

@@ -114,6 +114,10 @@ impl Judged {
         self.unjudged += unjudged;
     }
 
+    fn is_gap(self) -> bool {
+        self.unjudged >= SEEDS_MIN && self.unjudged * 2 > self.runs
+    }
+
     /// Returns a finding above 1 %.
     fn finding(self, runs: &str) -> Option<String> {
         let Judged { runs: all, unjudged } = self;
@@ -161,10 +165,11 @@ impl Report {
         self.symptom(HealthCheck::AllOperationsFailed).filter(|_| is_judged)
     }
 
-    /// Whether a checker has given up in each of enough seeds, and nobody has allowed that.
-    pub(crate) fn is_never_judged(&self) -> bool {
-        let Judged { runs, unjudged } = self.health_data.signs.all_runs;
-        unjudged == runs && runs >= SEEDS_MIN && !self.allows(HealthCheck::NeverJudged)
+    /// Returns a warning if a checker has given up in most seeds, and nobody has allowed that.
+    pub(crate) fn mostly_unjudged(&self) -> Option<Warning> {
+        let all_runs = self.health_data.signs.all_runs;
+        let seen = all_runs.finding("seeds").filter(|_| all_runs.is_gap() && !self.allows(HealthCheck::NeverJudged));
+        seen.map(|seen| Warning::new(HealthCheck::NeverJudged, seen))
     }
 
     /// Whether each seed has run to its end without a new failure.
@@ -288,6 +293,12 @@ mod tests {
         let judged = |unjudged| Judged { runs: 200, unjudged }.finding("runs");
         assert_eq!(judged(2), None);
         assert_eq!(judged(3).as_deref(), Some("a checker gave up in 3 of 200 runs"));
+    }
+
+    #[test]
+    fn unjudged_runs_are_a_gap_if_they_are_the_majority_and_no_chance() {
+        let gaps = [(200, 100), (200, 101), (4, 4), (5, 5)].map(|(runs, unjudged)| Judged { runs, unjudged }.is_gap());
+        assert_eq!(gaps, [false, true, false, true]);
     }
 
     #[test]

@@ -124,9 +124,12 @@ health_checks! {
     /// A test that always fails ended its command, before the later tests.
     TestsNotRun = "tests_not_run", Other, Gap,
         "deselect that test, or let the runner go on after a failure";
-    /// A checker gave up in each seed.
+    /// A checker gave up in most seeds.
     NeverJudged = "never_judged", Other, Gap,
         "report the order of effects by `Modelled::effect`, use more objects, or let fewer operations time out";
+    /// The only writer of a shared volume relies on syncs, which have no effect there.
+    SyncsNotTested = "syncs_not_tested", Other, Gap,
+        "remove the mounts of the readers in an override file, with `volumes: !reset []`";
     /// Faults disturbed requests that write, and the automatic checks could judge none of them.
     WritesNotJudged = "writes_not_judged", Other, Gap,
         "Squall needs one request at a time, and HTTP, PostgreSQL, MySQL, SQLite or Redis without TLS; take long polls and parallel requests out of the load, or add a `check`";

@@ -54,15 +54,17 @@ fn init_of_a_failed_boot_shows_the_log_and_the_absent_calls() {
 }
 
 #[test]
-fn init_knows_redis_by_its_answer_and_keeps_a_password_as_data() {
+fn init_knows_redis_by_its_answer_and_copies_no_password_from_its_file() {
     let folder = Folder::with("");
     folder.compile("greeter", &[]);
     folder.write("db.conf", "requirepass old\nrequirepass \"a@/\\\"{name}\"\n");
     let ended = folder.run("squall init -- ./greeter 6000 -DENIED --include db.conf");
-    ended.shows(0, "speaks:  Redis on port 6000\nadded:   --protected-mode no\n");
+    ended.shows(0, "speaks:  Redis on port 6000\nadded:   --protected-mode no");
     // It only greets, and the report must not call that a working scenario.
     ended.shows(0, "warning: the scenario fails without faults: ").shows(0, "next:    `squall run greeter.toml`");
-    folder.run("cat greeter.toml").shows(0, "url = \"redis://:a%40%2F%22%7Bname%7D@greeter:6000\"\n");
+    let written = folder.run("cat greeter.toml");
+    written.shows(0, "\"--requirepass\", \"made-up-for-tests").shows(0, "url = \"redis://:made");
+    assert!(!written.text.contains("%7Bname"), "{}", written.text);
 }
 
 #[test]

@@ -155,6 +155,7 @@ fn node_that_is_down_can_be_replaced_and_one_that_leaves_may_exit() {
         .replace("'echo', 'out {name}'", "'sleep', 3");
     replay(&exits, &["at 1s replace n2"]).shows(0, "called exit(1)").shows(0, "member_replaced");
     replay(&exits, &["at 1s replace n1"]).shows(1, "n2 stopped");
+    replay(&exits.replace("exit 1", "exit 101"), &["at 1s replace n2"]).shows(1, "n2 stopped");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use crate::compose::squall;
 use crate::folder::Folder;
 
 static IMAGE: LazyLock<Vec<u8>> = LazyLock::new(|| {
-    let tools = ["/bin/cat", "/bin/chmod", "/bin/chown", "/bin/ln", "/bin/mkdir", "/bin/mv", "/bin/rm"];
+    let tools = ["/bin/cat", "/bin/chmod", "/bin/chown", "/bin/ln", "/bin/mkdir", "/bin/mv", "/bin/rm", "/bin/sync"];
     let files = archive(4321, [("srv", Directory, ""), ("srv/first", Regular, "image\n")]);
     image(json!({"Entrypoint": ["sh", "-c"]}), &[&layer_with(&tools), &files])
 });
@@ -162,6 +162,21 @@ volumes: { v: }"#,
     for (mode, warns) in [("ro", true), ("rw", false)] {
         let ended = folder.run(&format!("MODE={mode} {SQUALL} run c.yaml"));
         assert_eq!(ended.shows(0, "").text.contains("another service reads \"/data\" of db, so no crash"), warns);
+    }
+}
+
+#[test]
+fn database_whose_syncs_a_reader_makes_pointless_is_untested() {
+    let folder = project(
+        r#"
+services:
+  db: { image: db, volumes: [v:/data], command: ["echo row > /data/log; sync $SYNCED; exec sleep 9999"] }
+  backup: { image: db, volumes: ["v:/v:ro"], command: [exec sleep 9999] }
+volumes: { v: }"#,
+    );
+    for (synced, is_gap) in [("/data/log", true), ("/srv/first", false)] {
+        let ended = folder.run(&format!("SYNCED={synced} {SQUALL} fuzz c.yaml --seeds 1 --allow nothing_happened"));
+        assert_eq!(ended.shows(4 * i32::from(is_gap), "").text.contains("--gap syncs_not_tested"), is_gap);
     }
 }
 

@@ -29,6 +29,6 @@ pub use host::real_files::describe_real;
 pub use loader::{exec, host_level};
 pub use node::captures::watch_captures;
 pub use node::panics::watch_panics;
-pub use node::startup::{arguments, copy_of_program, start_with, variables};
+pub use node::startup::{arguments, copy_of_program, has_open, start_with, variables};
 pub use node::{cannot_start, exit, has_disk_error, is_healed, is_inside, printed_by, tell, uptime};
 pub use platform::probes::is_instrumented;

@@ -29,7 +29,7 @@ use super::eventually::Eventually;
 use super::start::StartupSettings;
 use super::supervised::ClusterStartup;
 use crate::checks::answers::AnswerCounter;
-use crate::checks::assertions::AssertionChecker;
+use crate::checks::assertions::{self, AssertionChecker};
 use crate::checks::linearizability::Linearizable;
 use crate::checks::malformed::{self, MalformedRecordCheck};
 use crate::context::{ProgramContext, version_position};
@@ -617,7 +617,11 @@ impl EntryPoints {
 
     fn serve(self) {
         os::watch_captures(self.closures());
-        os::serve(Box::new(|boot_arguments| {
+        let is_sdk_silent = self.closures().next().is_some() && os::has_open(assertions::DECOY);
+        os::serve(Box::new(move |boot_arguments| {
+            if is_sdk_silent {
+                return assertions::USED_EARLY.to_owned();
+            }
             self.run(postcard::from_bytes(&boot_arguments).expect("the engine sends `BootArguments`"))
         }));
     }

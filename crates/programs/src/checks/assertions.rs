@@ -20,6 +20,13 @@ pub const VARIABLE: &str = "ANTITHESIS_SDK_LOCAL_OUTPUT";
 /// The device whose writes reach the engine.
 pub const DEVICE: &str = "/dev/assertions";
 
+/// The value of [`VARIABLE`] in the fork server. The SDK opens its file only once, so no node could report after a use in the test itself.
+pub(crate) const DECOY: &str = "/dev/zero";
+
+/// Why no node of such a test can start.
+pub(crate) const USED_EARLY: &str = "the test uses the Antithesis SDK before `check()`, so no assertion of a node would be \
+    reported: call `antithesis_init` and the assertions only inside the program";
+
 /// The name of a property is also in that of a file.
 const NAME_BYTES_MAX: usize = 48;
 

@@ -2,13 +2,16 @@
 
 use os::disk::FileId;
 use os::message::Exit;
-use sim::{Io, Remark, Signal, Time};
+use sim::{Io, Membership, Remark, Signal, Time};
 
 use super::disk_errors::DiskErrors;
 use crate::vocabulary::Vocabulary;
 
 const SIGABRT: i32 = 6;
 const SIGTERM: i32 = 15;
+
+/// The exit codes of a crash: a panic of Go or Rust, and the fatal signals that a shell passes on.
+pub const CRASH_CODES: [u8; 8] = [2, 101, 132, 133, 134, 135, 136, 139];
 
 /// What the end of a program means.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -80,8 +83,12 @@ impl ExitPolicy {
 
     /// Reports an exit to the engine. `ending` is its meaning unless the kill of a child excuses it.
     pub(super) fn stop(&self, exit: Exit, ending: ExitVerdict, io: &mut Io<'_, Vocabulary>) {
+        let is_changing = io.membership(io.id()) != Membership::Member;
         let ending = match ending {
             _ if self.has_lost_child => ExitVerdict::Planned,
+            // A node exits once it learns of its removal, or if it cannot reach the cluster that it must join.
+            ExitVerdict::Clean if is_changing => ExitVerdict::Planned,
+            _ if is_changing && !CRASH_CODES.contains(&exit.code) => ExitVerdict::Planned,
             ExitVerdict::Undeclared if self.excuses_death_by(i32::from(exit.code) - 128) => ExitVerdict::Clean,
             _ => ending,
         };

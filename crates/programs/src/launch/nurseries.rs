@@ -7,6 +7,7 @@ use std::{env, thread};
 
 use os::Nursery;
 
+use crate::checks::assertions;
 use crate::diagnostics::ending::give_up_on_host;
 use crate::inspector::BinaryInspector;
 
@@ -68,7 +69,7 @@ impl RelaunchCommand {
 
     fn start(&self) -> &'static Nursery {
         let nursery = os::copy_of_program(&self.arguments).and_then(|mut copy| {
-            copy.env(PROGRAM, &self.program);
+            copy.env(PROGRAM, &self.program).env(assertions::VARIABLE, assertions::DECOY);
             Nursery::start(copy, &BinaryInspector)
         });
         nursery.unwrap_or_else(|error| {

@@ -34,7 +34,8 @@ pub(super) struct ServiceDefinition {
     pub(super) at: KeyPosition,
     /// Its position is that of `build` if the file has no name for it.
     pub(super) image: Located<String>,
-    pub(super) has_build: bool,
+    /// The context of its `build`, relative to the file.
+    pub(super) build_context: Option<String>,
     pub(super) pull: PullPolicy,
     pub(super) replicas: u16,
     pub(super) command: Located<Option<Vec<String>>>,
@@ -110,8 +111,9 @@ impl ServiceDefinition {
         keys.take("platform").unless_empty().support("linux/amd64", is_ours)?;
         USUAL.iter().for_each(|(key, value)| keys.skip_if(key, value));
         let (image, build) = (keys.take("image").unless_empty(), keys.take("build"));
-        let has_build = !build.is_null();
-        let built = has_build.then(|| format!("{}-{name}", variables.get(PROJECT).unwrap_or_default()));
+        let context = || build.clone().keys_or("context")?.take("context").optional_text();
+        let build_context = if build.is_null() { None } else { Some(context()?.unwrap_or_else(|| ".".into())) };
+        let built = build_context.is_some().then(|| format!("{}-{name}", variables.get(PROJECT).unwrap_or_default()));
         let attachment = networks.attach(name, &mut keys, variables.inputs)?;
         let labels = [keys.take("labels").pairs(&['='])?, keys.take("annotations").pairs(&['='])?].concat();
         let policy = keys.take("pull_policy").unless_empty().read("a policy such as missing, never or build", pull)?;
@@ -136,7 +138,7 @@ impl ServiceDefinition {
         let Mounts { own: mounts, shared_memory_size } = declarations.mounts_of(&mut keys, variables)?;
         let definition = ServiceDefinition {
             image,
-            has_build,
+            build_context,
             pull,
             replicas,
             command: keys.take("command").located(command)?,

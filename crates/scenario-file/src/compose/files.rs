@@ -52,17 +52,23 @@ pub(super) fn of(project: &Project, inputs: &mut InputFiles) -> Result<Vec<Conta
     let mut bases = BTreeMap::new();
     for (name, service) in project.all() {
         let image = inputs.image_by(&service.image, project.pull_of(&service.image)).map_err(|problem| {
-            match service.has_build {
-                true => Problem::NotBuilt(problem.into()),
-                false => problem,
+            match service.build_context {
+                Some(_) => Problem::NotBuilt(problem.into()),
+                None => problem,
             }
         });
-        bases.insert(name, image.map_err(|problem| service.image.at.refuse(problem))?.clone());
+        let image = image.map_err(|problem| service.image.at.refuse(problem))?.clone();
+        if let Some(context) = &service.build_context {
+            let is_mounted = |path: &str| service.mounts.iter().any(|mount| Path::new(path).starts_with(&mount.target));
+            let checked = inputs.require_current(&service.image, context, is_mounted);
+            checked.map_err(|problem| service.image.at.refuse(Problem::NotBuilt(problem.into())))?;
+        }
+        bases.insert(name, image);
     }
     let mut hidden = local_databases(project, inputs);
     hidden.insert(fs::canonicalize(&inputs.origin).unwrap_or_default().join("images"));
     let (origins, sharing) = (origins(project, &bases), SharedVolumeSources::of(project));
-    sharing.warnings(project).for_each(|warning| inputs.warn(warning));
+    sharing.warnings().for_each(|warning| inputs.warn(warning));
     let contents = MountContents { project, bases: &bases, origins, sharing, hidden };
     let assemble = |(name, service): (&String, &ServiceDefinition)| {
         let (key, base) = (format!("mounts of {name}"), &bases[name]);

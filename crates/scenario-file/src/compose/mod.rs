@@ -153,7 +153,9 @@ fn lender<'a>(
     let mut all = project.all().enumerate();
     let found = match &**named {
         Some(wanted) => all.find(|(_, (name, _))| *name == wanted),
-        None => all.min_by_key(|(position, (_, service))| (stocks[*position].is_some(), !service.has_build)),
+        None => {
+            all.min_by_key(|(position, (_, service))| (stocks[*position].is_some(), service.build_context.is_none()))
+        }
     };
     let expected = || named.at.expected(format_args!("one of the active services {:?}", project.services.keys()));
     found.map(|(position, (name, _))| (position, name.as_str())).ok_or_else(expected)

@@ -23,9 +23,8 @@ use crate::mistake::Mistake;
 use crate::model::nodes::{ComposeService, ExitExpectation, NodeGroup};
 use crate::model::readiness::{ProbeTiming, ReadinessCheck};
 use crate::model::template::Template;
+use programs::host::exit::CRASH_CODES;
 
-/// No restart policy excuses these exit codes: a panic of Go or Rust, and the fatal signals that a shell passes on.
-const CRASHES: [u8; 8] = [2, 101, 132, 133, 134, 135, 136, 139];
 /// With Docker's default of 30 s, a chain of three services would not start within the warm-up.
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 const HEALTH_DEFAULT: Duration = Duration::from_secs(30);
@@ -237,5 +236,5 @@ fn restart_codes(policy: RestartPolicy, life: ExitExpectation) -> impl Iterator<
     // A second try would hide a failed test.
     let restarts = policy != RestartPolicy::Never && life != ExitExpectation::MustComplete;
     let codes = u8::from(policy == RestartPolicy::OnFailure)..=u8::MAX;
-    codes.filter(move |code| restarts && (life == ExitExpectation::OneShot || !CRASHES.contains(code)))
+    codes.filter(move |code| restarts && (life == ExitExpectation::OneShot || !CRASH_CODES.contains(code)))
 }

@@ -25,7 +25,8 @@ pub(super) fn of(service: &ServiceDefinition, image: &Image) -> Option<&'static 
     let programs = [program(&whole), program(command)];
     let name = service.image.rsplit('/').next()?.split([':', '@']).next()?.rsplit(['-', '_']).next()?;
     // A project may build an image such as `shop-redis` for any purpose.
-    let is_named = |stock: &StockDatabase| runs_image && !service.has_build && stock.images.contains(&name);
+    let is_named =
+        |stock: &StockDatabase| runs_image && service.build_context.is_none() && stock.images.contains(&name);
     [&POSTGRES, &REDIS]
         .into_iter()
         .find(|it| is_named(it) || programs.iter().flatten().any(|own| it.programs.contains(own)))

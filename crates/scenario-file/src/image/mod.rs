@@ -4,6 +4,7 @@
 //! |---|---|
 //! | here | an image, and its place in the cache |
 //! | `mounts` | an image with the mounts of a container on top |
+//! | `outdated` | whether the sources have changed since the build |
 //! | `sources` | the archive for a path or a name |
 //! | `name` | the forms of a name |
 //! | `layers` | the tree of files that the layers build |
@@ -19,6 +20,7 @@ mod layers;
 mod manifest;
 mod mounts;
 mod name;
+mod outdated;
 mod seal;
 mod sources;
 mod streams;

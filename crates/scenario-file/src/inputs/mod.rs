@@ -128,6 +128,22 @@ impl InputFiles {
         Ok(&self.images[name])
     }
 
+    /// Refuses an open image whose sources in the directory `context` have changed since its build. A bundle has no sources.
+    pub(crate) fn require_current(
+        &self,
+        name: &str,
+        context: &str,
+        is_mounted: impl Fn(&str) -> bool,
+    ) -> Result<(), Problem> {
+        let Some(folder) = &self.folder else { return Ok(()) };
+        let error = match self.images[name].outdated_file(&folder.join(context), is_mounted) {
+            Ok(None) => return Ok(()),
+            Ok(Some(file)) => io::Error::other(format!("{file:?} has changed since the image was built")),
+            Err(error) => error,
+        };
+        Err(of_image(name, error))
+    }
+
     #[expect(clippy::disallowed_methods, reason = "Compose defines it, and a case records a hash of the result")]
     pub(crate) fn variable(&mut self, name: &str) -> Option<String> {
         self.variables.extend(self.folder.as_ref().and_then(|_| Some((name.to_owned(), env::var(name).ok()?))));

@@ -72,6 +72,9 @@ pub const UNANSWERED: &str = "sim.unanswered";
 /// The label for the number of objects with an acknowledged write that no later read has checked.
 pub const UNREAD: &str = "sim.unread";
 
+/// The label for the number of syncs by the only writer of a shared volume. Such a volume loses no write.
+pub const UNTESTED_SYNCS: &str = "sim.untested_syncs";
+
 /// The property that hosted programs serve again after the heal.
 pub const RECOVERY: &str = "recovery";
 

@@ -80,6 +80,16 @@ fn is_arc(words: &[usize]) -> bool {
     matches!(words, [1..0x1_0000, 1..0x10, ..])
 }
 
+/// Returns the words of a block without the unused capacity, if `owner` has a `Vec` for it. That capacity can hold stale pointers.
+fn used_part<'a>(owner: &[usize], start: usize, words: &'a [usize]) -> &'a [usize] {
+    let used_len = owner.array_windows().find_map(|&[capacity, pointer, count]| {
+        let is_vec = pointer == start && count <= capacity && (1..=words.len()).contains(&capacity);
+        is_vec.then(|| count * (words.len() / capacity))
+    });
+    // The length of a truncated block says nothing about the size of an item.
+    &words[..used_len.filter(|_| size_of_val(words) < BLOCK_LEN_MAX).unwrap_or(words.len())]
+}
+
 impl Memory {
     fn open() -> Option<Memory> {
         let mut memory = Memory { file: File::open("/proc/self/mem").ok()?, has_glibc_blocks: true };
@@ -95,7 +105,8 @@ impl Memory {
     fn regions_of(&self, closure: usize, len: usize) -> Vec<Region> {
         let captures = self.words(closure, len);
         let (arcs, others): (Vec<_>, Vec<_>) = self.blocks(&captures).partition(|(_, words)| is_arc(words));
-        let listed = others.iter().flat_map(|(_, words)| self.blocks(words)).filter(|(_, words)| is_arc(words));
+        let listed = others.iter().flat_map(|(start, words)| self.blocks(used_part(&captures, *start, words)));
+        let listed = listed.filter(|(_, words)| is_arc(words));
         let mut regions = Vec::from_iter(self.is_mutable(&captures).then(|| self.region(closure, &captures, None)));
         let mutable = arcs.into_iter().chain(listed).filter(|(_, words)| self.is_mutable(&words[2..]));
         for (arc, words) in mutable.take(ARCS_MAX) {

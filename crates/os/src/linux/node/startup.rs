@@ -5,7 +5,9 @@
 //! such a pointer, and a node overwrites the list.
 
 use std::ffi::{CStr, CString, OsStr, c_char, c_int};
+use std::io::Write;
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
 use std::process::Command;
 use std::ptr::{self, NonNull};
 use std::sync::OnceLock;
@@ -78,6 +80,18 @@ pub fn copy_of_program(arguments: impl IntoIterator<Item: AsRef<OsStr>>) -> io::
     // The test runner would load the description of this terminal into the heap that all nodes inherit.
     copy.env_remove("TERM").envs(SETTINGS);
     Ok(copy)
+}
+
+/// Whether this process has opened a file. All nodes inherit its heap, so this function does not allocate.
+pub fn has_open(path: &str) -> bool {
+    const DESCRIPTORS_MAX: u8 = 64;
+    let identity = |path: &[u8]| fs::metadata(OsStr::from_bytes(path)).ok().map(|file| (file.dev(), file.ino()));
+    let of_descriptor = |descriptor| {
+        let mut link = io::Cursor::new([0; 32]);
+        write!(link, "/proc/self/fd/{descriptor}").expect("the path fits");
+        identity(&link.get_ref()[..link.position() as usize])
+    };
+    identity(path.as_bytes()).is_some_and(|file| (3..DESCRIPTORS_MAX).filter_map(of_descriptor).any(|it| it == file))
 }
 
 /// Returns the place of the first spare argument, if this process is a copy.

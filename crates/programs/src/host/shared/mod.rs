@@ -19,6 +19,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use os::disk::DiskOutput;
 use os::message::{Input, MountPoint};
 use os::shared::{Act, Report, Source, VolumeId, events};
+use sim::labels::UNTESTED_SYNCS;
 use sim::sharing::{SharedFiles, publish, wake};
 use sim::{Io, Moment, NodeId, RunContext, RunState};
 
@@ -118,6 +119,10 @@ impl MountingNode {
         self.mounts.iter().any(|(_, source)| source.volume == volume)
     }
 
+    fn is_only_writer(&self, volume: VolumeId) -> bool {
+        self.mounts.iter().any(|(_, source)| source.volume == volume && source.has_one_writer)
+    }
+
     fn watches(&self, volume: VolumeId, mask: u32) -> bool {
         self.watched.get(&volume).is_some_and(|watched| watched & mask & events::ALL != 0)
     }
@@ -185,7 +190,8 @@ impl VolumeHandle {
                 "keep the folders that a service mounts",
                 "",
             ),
-            Act::Watch(_) | Act::Begin(_) | Act::End(_) => {}
+            Act::Sync if volumes.members[&self.own].is_only_writer(report.volume) => io.count(UNTESTED_SYNCS, 1),
+            Act::Sync | Act::Watch(_) | Act::Begin(_) | Act::End(_) => {}
         }
     }
 

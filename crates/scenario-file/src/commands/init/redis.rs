@@ -5,6 +5,7 @@ use std::path::Path;
 use programs::stock::REDIS;
 
 use super::draft::{AddedArguments, DraftClients, ReplicaGroup, ScenarioDraft, percent_encoded};
+use super::portable::MADE_UP;
 use crate::model::template::Template;
 
 /// A file can include itself.
@@ -63,7 +64,16 @@ pub(super) fn unprotect(draft: &mut ScenarioDraft) {
 
 pub(super) fn finish(draft: &mut ScenarioDraft, port: u16) -> DraftClients {
     let config = Config::of(draft);
-    let (user, password) = config.login();
+    let (user, mut password) = config.login();
+    // The scenario will be committed, and the file with the real password may not be.
+    if password.is_some_and(|password| draft.words.iter().all(|word| !word.contains(password))) {
+        if password == config.value("requirepass") {
+            draft.add(&["--requirepass", MADE_UP], "A made-up password replaces the one in the configuration file.");
+            password = Some(MADE_UP);
+        } else if password != user {
+            draft.warnings.push("`clients.url` has the password of an ACL rule: check it before you commit".into());
+        }
+    }
     let login = password
         .map(|password| format!("{}:{}@", percent_encoded(user.unwrap_or_default()), percent_encoded(password)));
     draft.assume(&REDIS, &[]);
@@ -236,6 +246,13 @@ mod tests {
             finish(&mut draft, 6379);
             assert_eq!(draft.warnings == [UNSYNCED], warns, "{options}");
         }
+    }
+
+    #[test]
+    fn typed_password_is_escaped_in_the_url() {
+        let words = ["redis-server", "--requirepass", "a@/\"{name}"].map(String::from).into();
+        let clients = finish(&mut ScenarioDraft::new("s.toml".into(), "db".into(), words, 1), 6379);
+        assert!(clients.table.contains("url = \"redis://:a%40%2F%22%7Bname%7D@db:6379\"\n"), "{}", clients.table);
     }
 
     #[test]

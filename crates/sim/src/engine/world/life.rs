@@ -160,10 +160,7 @@ impl dyn Shell {
         self.emit(slot, Event::Process(ProcessEvent::Stopped { reason: reason.to_owned() }));
         let host = &self.hosts[slot];
         let was_asked = host.termination.is_some_and(|termination| termination.is_delivered);
-        // A node exits once it learns of its removal, or if it cannot reach the cluster that it must join.
-        let is_changing = self.membership(slot) != Membership::Member;
         let may_stop = host.state.is_stop_planned
-            || is_changing
             || (host.failed_requests > 0 && !host.state.is_disk_excuse_over)
             || (was_asked && !host.state.has_error);
         let incarnation = host.state.incarnation;

@@ -4,10 +4,12 @@ use super::{Files, OpenFile, disk, errno};
 use crate::disk::{DiskError, DiskOutput, FileId, Scope};
 use crate::linux::kernel::base::Base;
 use crate::linux::kernel::error::Error;
+use crate::shared::Act;
 
 impl Files {
     /// Starts to make a file durable. Returns the ticket of the sync, or none if no crash can change the file: it is real, shared, or on a tmpfs.
     pub fn start_sync(&mut self, file: FileId, scope: Scope, base: &mut Base) -> Result<Option<u64>, Error> {
+        self.announce(file, || Act::Sync, base);
         let inode = self.inode(file);
         if (!inode.is_stored && !inode.is_folder()) || inode.mount.is_tmpfs || self.is_shared(file) {
             return Ok(None);
