@@ -265,7 +265,7 @@ const NONDETERMINISTIC: [&str; 12] =
     ["unsafe", "f32", "f64", "Instant", "SystemTime", "env", "fs", "net", "stdin", "HashMap", "HashSet", "RandomState"];
 
 /// The only module that may use files.
-const FILE_MODULE: &str = "crates/wal/src/files.rs";
+const FILE_MODULE: &str = "crates/systems/wal/src/files.rs";
 
 #[test]
 fn deterministic_crates_use_no_clock_file_thread_or_float() {
@@ -279,7 +279,7 @@ fn deterministic_crates_use_no_clock_file_thread_or_float() {
             assert_eq!(found, None, "{}", source.path.display());
         }
     }
-    let module = sources("crates/wal/src").into_iter().find(|source| source.path.ends_with(FILE_MODULE));
+    let module = sources("crates/systems/wal/src").into_iter().find(|source| source.path.ends_with(FILE_MODULE));
     assert!(module.is_some_and(|module| words(&module.text).any(|word| word == "fs")), "{FILE_MODULE} uses no files");
 }
 
@@ -316,11 +316,11 @@ fn library_docs_list_all_modules() {
 
 #[test]
 fn modules_of_campaign_use_only_those_below_them_in_the_map() {
-    let folder = root().join("crates/campaign/src");
+    let folder = root().join("crates/harness/campaign/src");
     let library = fs::read_to_string(folder.join("lib.rs")).expect("the crate has a library");
     let (_, map) = library.split_once("//! # Map\n").expect("the library has a map");
     let modules: Vec<&str> = map.lines().filter_map(|line| line.strip_prefix("//! | `")?.split('`').next()).collect();
-    for Source { path, text } in sources("crates/campaign/src") {
+    for Source { path, text } in sources("crates/harness/campaign/src") {
         let is_here = |module: &&str| path.with_extension("").starts_with(folder.join(module));
         let above = &modules[..modules.iter().position(is_here).unwrap_or(0)];
         let code = without_comments(&text);

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::time::Duration;
 
+use adapters::Generator;
 use campaign::{Scenario, scenario};
-use hosting::Generator;
 use oracle::bank::{self, Balanced, Bank};
 use oracle::isolation::{Isolation, Level, Transaction};
 use oracle::linearizability::model::{Model, map};

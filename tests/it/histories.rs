@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use adapters::{Next, Pending, Workload};
 use campaign::Scenario;
-use hosting::{Next, Pending, Workload};
+use explain::{Shrinker, Shrunk};
 use sim::{
     AllReturn, Case, Checker, Event, Expansion, FaultKind, Faults, File, Flaw, Hex, Io, Judgement, NoFact, NodeId,
-    Observed, OperationId, Outcome, Payload, Process, Protocol, Refusal, RunOptions, Shrinker, Shrunk, Time, Witness,
-    mix, sample,
+    Observed, OperationId, Outcome, Payload, Process, Protocol, Refusal, RunOptions, Time, Witness, mix, sample,
 };
 
 /// Counters on one server.
@@ -146,7 +146,7 @@ fn counters() -> Scenario {
     let faults = [FaultKind::Crash, FaultKind::UnsyncedLoss, FaultKind::Loss, FaultKind::Delay, FaultKind::Pause];
     campaign::scenario::<Server>("counters")
         .nodes(1..=1)
-        .clients::<hosting::Client<Counting>>(4..=4)
+        .clients::<adapters::Client<Counting>>(4..=4)
         .operations(500..=500)
         .safety(Duration::from_secs(4)..=Duration::from_secs(8))
         .knob("counters", 2..=8)

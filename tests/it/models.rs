@@ -5,8 +5,8 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::marker::PhantomData;
 
+use adapters::{Client, Generator, Next, Pending, Workload};
 use effort::effort;
-use hosting::{Client, Generator, Next, Pending, Workload};
 use oracle::linearizability::{
     Answer, Counter, FinalAnswers, Linearizability, Lock, Map, Model, Modelled, Queue, Register, Set,
 };

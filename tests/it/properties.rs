@@ -1,6 +1,7 @@
 //! Property tests of samples, written seeds, and stored cases.
 
 use campaign::{Expect, Found, StoredCase};
+use explain::{Shrunk, Size};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option;
 use proptest::prelude::*;
@@ -8,7 +9,7 @@ use sim::dense::Attack;
 use sim::{
     Action, Case, ClientLoad, CrashModel, Cue, Delay, DelayAmount, DependencyFault, Disks, Domain, Examination, Fate,
     Fault, Heal, Hex, Item, Learned, MemberStep, Mode, Network, NodeId, ON_SYNC, Plan, PlanStyle, Point, RequestId,
-    RunOptions, Settings, Shrunk, Size, SpinLoop, Target, ThreadSchedule, Time, Trigger, VersionStep, When, sample,
+    RunOptions, Settings, SpinLoop, Target, ThreadSchedule, Time, Trigger, VersionStep, When, sample,
 };
 
 use crate::registered;

@@ -27,7 +27,7 @@ fn each_selection_of_packages_has_the_features_of_the_workspace() {
             rebuilt.push(format!("{selection:?}: expected {expected:?}, received {build}"));
         }
     }
-    assert!(rebuilt.is_empty(), "turn on these features by crates/workspace-hack:\n{}", rebuilt.join("\n"));
+    assert!(rebuilt.is_empty(), "turn on these features by tests/workspace-hack:\n{}", rebuilt.join("\n"));
 }
 
 /// Returns the units of a command, each with the hash of all its settings. Cargo names them before it compiles the first one.

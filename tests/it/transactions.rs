@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
+use adapters::{Client, Next, Pending, Workload};
 use campaign::Scenario;
-use hosting::{Client, Next, Pending, Workload};
+use explain::Shrinker;
 use oracle::Draw;
 use oracle::isolation::{Access, Level, Reads, Transaction, Transactional};
 use oracle::linearizability::Answer;
 use sim::{
     Case, Expansion, Hex, Io, NoFact, NodeId, OperationId, Outcome, Payload, Process, Protocol, Refusal, RunOptions,
-    Shrinker, Time, UNREAD,
+    Time, UNREAD,
 };
 
 struct Sql;

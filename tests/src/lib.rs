@@ -1,13 +1,13 @@
 //! Helpers for integration tests. The tests themselves are in `it`, and the programs they run are in `src/bin`.
 
-pub mod program;
+pub use desk as program;
 
 /// A message with everything that has a meaning in XML, HTML or Markdown.
 pub const MARKUP: &str =
     "expected Vec<u8> & *a* | `b` \0\x1b[31m\r\u{ffff} ]]> </failure> {{CONTENT}}\n\n```\n# c\n<script>\n\t\"d\"";
 
-/// Returns a scenario as `scenarios` has compiled it. A builder in a test would compile it again.
+/// Returns a scenario as its testbed has compiled it. A builder in a test would compile it again.
 pub fn registered(name: &str) -> campaign::Scenario {
-    let mut registry = scenarios::registry().into_iter();
+    let mut registry = full_testbed::registry().into_iter();
     registry.find(|scenario| scenario.name() == name).unwrap_or_else(|| panic!("{name} is registered"))
 }

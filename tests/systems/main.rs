@@ -1,7 +1,7 @@
-//! The commands for the scenarios of this repository. Cargo builds no program of a dependency, so the tests need their own.
+//! The commands for the scenarios of the core. Cargo builds no program of a dependency, so the tests need their own.
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    campaign::cli::main("systems", &scenarios::registry(), std::env::args_os().skip(1))
+    campaign::cli::main("systems", &core_testbed::registry(), std::env::args_os().skip(1))
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::{env, fs, io};
 
-/// Replaces this program in the bundle by a release build, if it has the profile `dev` or `quick`.
+/// Replaces this program in the bundle by a release build, if it has the profile `dev`.
 pub(crate) fn optimise(programs: &Path) -> ExitCode {
     match replace(&programs.join("sim")) {
         Ok(()) => ExitCode::SUCCESS,
@@ -17,8 +17,7 @@ pub(crate) fn optimise(programs: &Path) -> ExitCode {
 
 fn replace(bundled: &Path) -> io::Result<()> {
     let own = env::current_exe()?;
-    let is_slower = |folder: &&Path| folder.ends_with("debug") || folder.ends_with("quick");
-    let Some(target) = own.parent().filter(is_slower).and_then(Path::parent) else {
+    let Some(target) = own.parent().filter(|folder| folder.ends_with("debug")).and_then(Path::parent) else {
         return Ok(());
     };
     eprintln!("sim: building the fully optimised program for the bundle");

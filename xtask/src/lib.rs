@@ -77,7 +77,7 @@ pub fn main(arguments: Vec<OsString>) -> ExitCode {
         reason = "only `mutants --run` and the alias `xtask-edit` set it, and any text is valid"
     )]
     let program = env::var(PROGRAM_NAME).unwrap_or_else(|_| "cargo xtask".to_owned());
-    let scenarios = scenarios::registry();
+    let scenarios = full_testbed::registry();
     let command = match cli::parse(tree(&program, &scenarios), arguments.clone()) {
         Ok((command, _)) => command,
         Err(error) => return cli::refuse(&error).into(),
@@ -128,7 +128,7 @@ mod tests {
 
     #[test]
     fn each_command_has_an_example_that_parses() {
-        cli::assert_examples(&tree("cargo xtask", &scenarios::registry()));
+        cli::assert_examples(&tree("cargo xtask", &full_testbed::registry()));
     }
 
     #[test]

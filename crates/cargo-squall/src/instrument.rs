@@ -35,14 +35,14 @@ pub const HARNESS: [&str; 16] = [
     "squall-clients",
     "squall-decoders",
     "squall-history",
-    "squall-hosting",
+    "squall-adapters",
     "squall-intercept",
     "squall-oracle",
     "squall-os",
     "squall-programs",
     "squall-scenario-file",
     "squall-sim",
-    "squall-stores",
+    "squall-databases",
 ];
 
 /// Both passes of LLVM run on stable Rust. In a function without its attribute, that of ThreadSanitizer replaces only atomic operations.

@@ -108,7 +108,6 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `explain` | from a failing run to its cause: the story, and the shrinker |
 //! | `engine` | a run: the world and its event queue, network, disks, clocks, and the processes it hosts |
 //! | `judge` | checkers and their findings, the state that they share with processes, and the budget of faults that a system survives |
 //! | `event` | everything that can happen in a run, as one type, and the trace |
@@ -120,7 +119,6 @@ use std::hint;
 mod case;
 mod engine;
 mod event;
-mod explain;
 mod judge;
 mod vocabulary;
 
@@ -147,7 +145,7 @@ pub use case::parts::{
 };
 pub use case::spec::{
     Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec, has_crash_models, is_hosted, is_instrumented,
-    prescribes_faults,
+    prescribes_faults, with_random_arrangement,
 };
 pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops, without_back_off};
 pub use case::swarm::arranged::order_before_boot;
@@ -183,15 +181,8 @@ pub use engine::world::{AwaitedClients, Pending, World};
 pub use event::debug_text::abridged_state;
 pub use event::{
     Caption, Causes, ClockEvent, Death, DiskEvent, Event, FileFate, FileNames, Handling, Input, LiveEvent, Loss,
-    NameChange, NameFate, PlanEvent, ProcessEvent, Record, Remark, ScriptEvent, Segment, SessionEvent, SignalEvent,
-    Stated, Taken, TracedEvent, Writes,
-};
-pub use explain::shrink::premise::{Premise, with_random_arrangement};
-pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size, with_patience};
-pub use explain::story::starvation::{STARVATION_MIN, Starvations};
-pub use explain::story::{
-    NodeNames, Part, Phrase, STORY_LINES_MAX, Story, StoryLine, StoryTeller, hear_state, inferring_changes,
-    with_inputs, wording,
+    NameChange, NameFate, PlanEvent, ProcessEvent, Record, Remark, STARVATION_MIN, ScriptEvent, Segment, SessionEvent,
+    SignalEvent, Stated, Taken, TracedEvent, Writes,
 };
 pub use judge::boxed::{BoxedChecks, BoxedSurvival};
 pub use judge::caveats::{Caveats, Gap, Obstacle};
@@ -232,6 +223,15 @@ pub mod scripting {
 pub mod dense {
     pub use crate::case::model::Attack;
     pub use crate::case::swarm::dense::{Cues, is_dense, variant};
+}
+
+/// The parts of a case and of a trace that only the shrinker and the stories need.
+pub mod explaining {
+    pub use crate::case::fit::Knobs;
+    pub use crate::case::stream::Stream;
+    pub use crate::event::debug_text::{Difference, Kind, differences};
+    pub use crate::event::{RETRANSMISSION, on_file, request_of};
+    pub use crate::vocabulary::{PPM, Span, below, map_of, nanos};
 }
 
 /// The files that several processes share.

@@ -70,7 +70,7 @@
 //! | `cli` (default) | the commands of `cargo squall`, and the module `cli` |
 //! | `log`, `slog`, `tracing` | a logger in [`hosting::logs`] that writes the log of your code into the trace |
 
-pub use hosting;
+pub use adapters as hosting;
 pub use oracle;
 
 // Scenarios and their results.

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use hosting::{Found, Journal};
-use scenarios::segments::Segments;
+use adapters::{Found, Journal};
+use core_testbed::segments::Segments;
 use sim::{Io, Refusal, Request};
 use wal::Config;
 
@@ -37,7 +37,7 @@ fn decode(bytes: &[u8]) -> Option<Line> {
     Some(Line { life: u32::from_le_bytes(*life), number: u32::from_le_bytes(*number) })
 }
 
-/// `hosting::Journal`, the log of `ring`.
+/// `adapters::Journal`, the log of `ring`.
 pub(super) struct Files {
     journal: Journal,
     /// The pending writes.
@@ -69,7 +69,7 @@ impl Log for Files {
     }
 }
 
-/// `scenarios::segments`, the log of `raft`.
+/// `core_testbed::segments`, the log of `raft`.
 pub(super) struct Wal {
     segments: Segments,
     /// The number of lines from earlier lives.

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use adapters::Generator;
 use campaign::{Builder, scenario};
 use effort::effort;
-use hosting::Generator;
 use oracle::Calls;
 use oracle::linearizability::model::register::Operation;
 use oracle::linearizability::{Answer, Linearizability, Output, Register};

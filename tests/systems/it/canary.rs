@@ -1,9 +1,10 @@
 //! The planted bug of `canary`: a campaign finds, explains, stores and replays it.
 
+use crate::registered;
 use campaign::Scenario;
-use sim::{Case, Cue, Expansion, Finding, Hex, Part, RunOptions, STORY_LINES_MAX, Story, StoryTeller, Trigger, mix};
-use tests::program::{Block, Desk};
-use tests::registered;
+use desk::{Block, Desk};
+use explain::{Part, STORY_LINES_MAX, Story, StoryTeller};
+use sim::{Case, Cue, Expansion, Finding, Hex, RunOptions, Trigger, mix};
 
 use crate::PROGRAM;
 
@@ -66,7 +67,7 @@ fn stories_fit_on_a_screen_and_contain_all_evidence() {
         assert!(text.lines().count() <= STORY_LINES_MAX, "{text}");
         assert!(text.lines().all(|line| line.chars().count() <= 110), "{text}");
         for witness in &violation.witnesses {
-            let shows_it = |line: &&sim::StoryLine| line.event == witness.event && line.part == Part::Evidence;
+            let shows_it = |line: &&explain::StoryLine| line.event == witness.event && line.part == Part::Evidence;
             assert!(story.lines.iter().any(|line| shows_it(&line)), "event {} is missing: {text}", witness.event);
         }
         assert!(text.contains(" crashes: "), "the cause is missing: {text}");

@@ -1,9 +1,9 @@
-//! Every scenario of this repository under `check()`, with its stored cases and new random seeds.
+//! Every scenario of the core under `check()`, with its stored cases and new random seeds.
 
 use std::sync::Arc;
 
+use crate::registered;
 use campaign::VariantEvents;
-use tests::registered;
 
 /// All these scenarios run in each `cargo test`, so they get fewer variants than a user's test. `cargo xtask fuzz --time` runs more.
 fn check(name: &str) {
@@ -36,16 +36,6 @@ fn raft_requests() {
 }
 
 #[test]
-fn paxos() {
-    check("paxos");
-}
-
-#[test]
-fn zab() {
-    check("zab");
-}
-
-#[test]
 fn kv() {
     check("kv");
 }
@@ -61,16 +51,6 @@ fn kv_members() {
 }
 
 #[test]
-fn kv_paxos() {
-    check("kv/paxos");
-}
-
-#[test]
-fn kv_zab() {
-    check("kv/zab");
-}
-
-#[test]
 fn ring() {
     check("ring");
 }
@@ -78,21 +58,6 @@ fn ring() {
 #[test]
 fn ring_narrow() {
     check("ring/narrow");
-}
-
-#[test]
-fn store() {
-    check("store");
-}
-
-#[test]
-fn wal() {
-    check("wal");
-}
-
-#[test]
-fn wal_rot() {
-    check("wal/rot");
 }
 
 #[test]
@@ -108,21 +73,14 @@ fn every_scenario_has_a_test_here() {
         "raft/members",
         "raft/bursts",
         "raft/requests",
-        "paxos",
-        "zab",
         "kv",
         "kv/leases",
         "kv/members",
-        "kv/paxos",
-        "kv/zab",
         "ring",
         "ring/narrow",
-        "store",
-        "wal",
-        "wal/rot",
         "canary",
     ];
-    for scenario in scenarios::registry() {
+    for scenario in core_testbed::registry() {
         // A difference between two processes needs `twin`. `tests/it/commands.rs` tests it.
         let tested = own_tests.contains(&scenario.name()) || scenario.expected.must_diverge();
         assert!(tested, "`{}` needs its own test, because replay commands name the test", scenario.name());

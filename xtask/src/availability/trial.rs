@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use campaign::Scenario;
-use scenarios::store::zone;
+use full_testbed::store::zone;
 use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
     Case, ClientLoad, Disks, Event, Expansion, Fault, Hex, Item, Network, NodeId, OperationId, Plan, Record,

@@ -29,8 +29,8 @@ fn async_tutorial_finds_its_bug_with_the_packages_for_the_registry() {
     let folder = Folder::empty_at(outside("packages"));
     // An optional dependency needs a package, but cargo would warn of a patch for it.
     let selected = PACKAGES.map(|package| format!("--package {package}")).join(" ")
-        + " --package squall-applications --package squall-binary --package squall-clients --package squall-hosting"
-        + " --package squall-scenario-file --package squall-stores";
+        + " --package squall-applications --package squall-binary --package squall-clients --package squall-adapters"
+        + " --package squall-scenario-file --package squall-databases";
     let options = "--manifest-path \"$SQUALL/Cargo.toml\" --locked --no-verify --allow-dirty --target-dir packed";
     must_run(&folder, &format!("cargo package {selected} {options}"));
     // With the old times in the archives, cargo would take the build of an earlier run for fresh.

@@ -3,7 +3,8 @@
 use std::fs::{self, File};
 use std::{io, thread};
 
-use sim::{AllReturn, Case, Fault, FileNames, Item, NodeId, Record, RunOptions, StoryTeller, Target, Time, When};
+use explain::StoryTeller;
+use sim::{AllReturn, Case, Fault, FileNames, Item, NodeId, Record, RunOptions, Target, Time, When};
 use squall_async::{ProgramContext, Scenario, Setup, blocking_program};
 
 use crate::run;

@@ -17,11 +17,11 @@ const PATHS: [(&str, Option<usize>); 14] = [
     ("crates/sim/src/engine/disk/", Some(2)),
     ("crates/sim/src/judge/", Some(4)),
     ("crates/sim/", Some(0)),
-    ("crates/campaign/", Some(0)),
-    ("crates/oracle/", Some(4)),
-    ("crates/scenarios/src/store/checks/", Some(4)),
-    ("crates/scenarios/", Some(6)),
-    ("crates/hosting/", Some(6)),
+    ("crates/harness/campaign/", Some(0)),
+    ("crates/harness/oracle/", Some(4)),
+    ("crates/systems/full-testbed/src/store/checks/", Some(4)),
+    ("crates/systems/core-testbed/", Some(6)),
+    ("crates/harness/adapters/", Some(6)),
     ("/rustc/", None),
     ("crates/", Some(5)),
 ];
@@ -95,7 +95,7 @@ fn=append
 cfn=malloc
 calls=1 0x90 0
 0x14 1 700
-fi=/x/crates/oracle/src/by_node.rs
+fi=/x/crates/harness/oracle/src/by_node.rs
 0x20 1 30
 fi=/rustc/library/alloc/src/vec.rs
 0x18 1 1

@@ -4,10 +4,10 @@ use std::process::ExitCode;
 
 fn main() -> ExitCode {
     let scenarios = [
-        scenarios::raft::scenario().build(),
-        campaign::boxed(scenarios::kv::scenario()).build(),
-        scenarios::store::scenario().build(),
-        scenarios::ring::wide().build(),
+        core_testbed::raft::scenario().build(),
+        campaign::boxed(core_testbed::kv::scenario()).build(),
+        full_testbed::store::scenario().build(),
+        core_testbed::ring::wide().build(),
     ];
     bench::run(&scenarios, std::env::args_os().collect())
 }

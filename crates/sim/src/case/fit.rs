@@ -94,11 +94,11 @@ impl Declared<'_> {
 }
 
 /// The knobs of one scenario.
-pub(crate) struct Knobs<'a>(Vec<Declared<'a>>);
+pub struct Knobs<'a>(Vec<Declared<'a>>);
 
 impl<'a> Knobs<'a> {
     /// Layers above the engine declare their knobs in the `Spec`. 0 turns each of them off.
-    pub(crate) fn of(spec: &'a Spec) -> Knobs<'a> {
+    pub fn of(spec: &'a Spec) -> Knobs<'a> {
         let own = spec.knobs.iter().filter(|knob| !Settings::KNOBS.contains(&&*knob.name)).map(|knob| Declared {
             name: &knob.name,
             values: knobs::max(&knob.name).map_or(knob.values.clone(), |max| 0..=max),
@@ -158,7 +158,7 @@ impl<'a> Knobs<'a> {
     }
 
     /// Whether a case may give this value to a knob.
-    pub(crate) fn allows(&self, name: &str, value: u64) -> bool {
+    pub fn allows(&self, name: &str, value: u64) -> bool {
         self.0.iter().filter(|knob| knob.name == name).all(|knob| knob.allows(value))
     }
 

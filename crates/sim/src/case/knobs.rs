@@ -202,11 +202,11 @@ pub(crate) fn max(name: &str) -> Option<u64> {
 }
 
 /// Whether the shrinker tries simpler values of a knob.
-pub(crate) fn is_shrunk(name: &str) -> bool {
+pub fn is_shrunk(name: &str) -> bool {
     !is_choice(name) && row(name).is_none_or(|row| row.is_shrunk)
 }
 
 /// Whether a knob is a [choice](CHOICE_PREFIX).
-pub(crate) fn is_choice(name: &str) -> bool {
+pub fn is_choice(name: &str) -> bool {
     name.starts_with(CHOICE_PREFIX)
 }

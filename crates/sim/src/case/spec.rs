@@ -159,7 +159,7 @@ impl Spec {
     }
 
     /// Whether a user edits each case, so that properties may rely on these edits.
-    pub(crate) fn has_own_arrangement(&self) -> bool {
+    pub fn has_own_arrangement(&self) -> bool {
         self.arrange.is_some() && !self.faults.has_random_arrangement
     }
 
@@ -262,6 +262,12 @@ pub struct Faults {
     pub(crate) plans: Option<Plans>,
 }
 
+/// Declares that `arrange` draws random faults, on which no property relies. They shrink like the other faults of a seed.
+pub fn with_random_arrangement(mut faults: Faults) -> Faults {
+    faults.has_random_arrangement = true;
+    faults
+}
+
 impl Faults {
     /// Returns the default classes, for a system that syncs its data before it answers.
     ///
@@ -288,7 +294,7 @@ impl Faults {
     }
 
     /// The time between the end of the faults and the heal, if all stops are graceful.
-    pub(crate) fn heal_delay(&self) -> Option<Duration> {
+    pub fn heal_delay(&self) -> Option<Duration> {
         self.plans?.heal_delay
     }
 

@@ -10,11 +10,11 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 use crate::vocabulary::{Chance, Seed, sample};
 
 /// One stream of random words.
-pub(crate) struct Stream(ChaCha8Rng);
+pub struct Stream(ChaCha8Rng);
 
 impl Stream {
     /// Creates the stream of an entity in a domain, such as "election_timeout_ms" in "knob".
-    pub(crate) fn new(seed: Seed, domain: &str, entity: &str) -> Stream {
+    pub fn new(seed: Seed, domain: &str, entity: &str) -> Stream {
         let mut key = [0; 32];
         key[..8].copy_from_slice(&seed.0.to_le_bytes());
         key[8..16].copy_from_slice(&crate::vocabulary::content_hash(domain).to_le_bytes());
@@ -22,23 +22,28 @@ impl Stream {
         Stream(ChaCha8Rng::from_seed(key))
     }
 
-    pub(crate) fn word(&mut self) -> u64 {
+    /// Draws any number.
+    pub fn word(&mut self) -> u64 {
         self.0.next_u64()
     }
 
-    pub(crate) fn below(&mut self, bound: u64) -> u64 {
+    /// Draws a number below a bound.
+    pub fn below(&mut self, bound: u64) -> u64 {
         sample::below(self.word(), bound)
     }
 
-    pub(crate) fn between(&mut self, range: &RangeInclusive<u64>) -> u64 {
+    /// Draws a number from a range, uniformly.
+    pub fn between(&mut self, range: &RangeInclusive<u64>) -> u64 {
         sample::between(self.word(), range)
     }
 
-    pub(crate) fn octaves(&mut self, range: &RangeInclusive<u64>) -> u64 {
+    /// Draws a number from a range, so that each power of two is equally likely.
+    pub fn octaves(&mut self, range: &RangeInclusive<u64>) -> u64 {
         sample::octaves(self.word(), range)
     }
 
-    pub(crate) fn chance(&mut self, ppm: u32) -> bool {
+    /// Returns `true` with a probability in parts per million.
+    pub fn chance(&mut self, ppm: u32) -> bool {
         Chance::from_ppm(ppm).hits(self.word())
     }
 
@@ -57,7 +62,7 @@ impl Stream {
     }
 
     /// Moves `count` random elements to the front.
-    pub(crate) fn choose<T>(&mut self, from: &mut [T], count: usize) {
+    pub fn choose<T>(&mut self, from: &mut [T], count: usize) {
         for index in 0..count.min(from.len()) {
             let other = index + self.below((from.len() - index) as u64) as usize;
             from.swap(index, other);

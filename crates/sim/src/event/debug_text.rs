@@ -22,16 +22,18 @@ struct Compound<'a> {
 
 /// A field that has changed.
 #[derive(Clone)]
-pub(crate) struct Difference {
+pub struct Difference {
     /// The way to the field, such as `core.peers[n2].next`.
-    pub(crate) path: String,
-    pub(crate) kind: Kind,
-    pub(crate) text: String,
+    pub path: String,
+    /// How the field has changed.
+    pub kind: Kind,
+    /// The change in words.
+    pub text: String,
 }
 
 /// What similar differences have in common: the path without its keys, and the trend.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Kind(String, Trend);
+pub struct Kind(String, Trend);
 
 /// The direction of a change. A log that loses entries, or a term that falls, is rare among the changes of its field.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,7 +77,7 @@ fn abridged_list(parts: &[&str], width: usize) -> String {
 }
 
 /// Returns the fields in which two states differ.
-pub(crate) fn differences(old: &str, new: &str) -> Vec<Difference> {
+pub fn differences(old: &str, new: &str) -> Vec<Difference> {
     let mut found = Vec::new();
     compare(&[], old, new, &mut found);
     found

@@ -323,7 +323,7 @@ impl PlanEvent {
     }
 
     /// Returns the fault kind and the processes, if an item struck.
-    pub(crate) fn strike(&self) -> Option<(FaultKind, &[NodeId])> {
+    pub fn strike(&self) -> Option<(FaultKind, &[NodeId])> {
         match self {
             PlanEvent::Struck { item, nodes, withheld: None } => Some((item.kind()?, nodes)),
             _ => None,

@@ -156,7 +156,7 @@ pub(crate) fn folder_of(path: &str) -> &str {
 }
 
 /// Returns the request of an event that does not name its file itself.
-pub(crate) fn request_of(event: &TracedEvent) -> Option<Request> {
+pub fn request_of(event: &TracedEvent) -> Option<Request> {
     match event {
         Event::Took(Input::Disk { request, .. })
         | Event::Disk(
@@ -171,7 +171,7 @@ pub(crate) fn request_of(event: &TracedEvent) -> Option<Request> {
 }
 
 /// Describes an event that has a [request](request_of) for this file.
-pub(crate) fn on_file(event: &TracedEvent, file: &str) -> String {
+pub fn on_file(event: &TracedEvent, file: &str) -> String {
     match event {
         Event::Disk(DiskEvent::Wrote { at, len, .. }) => format!("writes {len} bytes at {at} of {file}"),
         Event::Disk(DiskEvent::Truncated { len, .. }) => format!("resizes {file} to {len} bytes"),

@@ -18,11 +18,12 @@ pub use self::families::{
     ClockEvent, Death, DiskEvent, Handling, NameChange, PlanEvent, ProcessEvent, ScriptEvent, SessionEvent, SignalEvent,
 };
 pub use self::files::FileNames;
-pub(crate) use self::files::{folder_of, on_file, request_of};
+pub(crate) use self::files::folder_of;
+pub use self::files::{on_file, request_of};
 pub use self::loss::{FileFate, Loss, NameFate, Writes};
-pub(crate) use self::record::RETRANSMISSION;
+pub use self::record::RETRANSMISSION;
 pub use self::record::{Caption, Causes, Record, Segment, Stated};
-pub use self::remark::Remark;
+pub use self::remark::{Remark, STARVATION_MIN};
 use crate::case::parts::FaultKinds;
 use crate::vocabulary::{
     DiskError, Fact, Hex, Link, NodeId, OperationId, Payload, Protocol, Request, SegmentKind, Status, content_hash,

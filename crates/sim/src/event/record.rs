@@ -65,7 +65,7 @@ pub enum Caption {
 }
 
 /// Ends the text of a [retransmission](Caption::Retransmission).
-pub(crate) const RETRANSMISSION: &str = " (retransmission)";
+pub const RETRANSMISSION: &str = " (retransmission)";
 
 /// The causes of a step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -75,6 +75,13 @@ pub struct Causes {
     pub scheduled: u64,
     /// The previous step of the same process.
     pub previous: Option<u64>,
+}
+
+impl Causes {
+    /// Creates them from the numbers of the two events.
+    pub fn new(scheduled: u64, previous: Option<u64>) -> Causes {
+        Causes { scheduled, previous }
+    }
 }
 
 /// A fact as a trace holds it.
@@ -89,7 +96,19 @@ pub struct Stated {
     pub fact: String,
 }
 
+impl Stated {
+    /// Creates one from the label, the subject and the text of a fact.
+    pub fn new(label: &'static str, subject: Hex, fact: String) -> Stated {
+        Stated { label, subject, fact }
+    }
+}
+
 impl Record {
+    /// Creates the record of an event without causes, as the first one of its run.
+    pub fn new(event: u64, time: Time, node: Option<NodeId>, what: TracedEvent) -> Record {
+        Record { event, time, node, causes: None, what, digest: Digest::START, segment: None }
+    }
+
     /// Whether this is the first record of its step.
     pub fn is_first(&self) -> bool {
         self.causes.is_some()
@@ -122,12 +141,12 @@ impl Record {
     }
 
     /// The text of the segment that a retransmission repeats.
-    pub(crate) fn repeated_segment(&self) -> Option<&str> {
+    pub fn repeated_segment(&self) -> Option<&str> {
         self.segment.as_ref()?.repeats.as_deref()
     }
 
     /// The fact, if it is one.
-    pub(crate) fn fact(&self) -> Option<&Stated> {
+    pub fn fact(&self) -> Option<&Stated> {
         if let Event::Fact(fact) = &self.what { Some(fact) } else { None }
     }
 

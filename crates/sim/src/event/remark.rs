@@ -7,6 +7,9 @@ use serde::Serialize;
 
 use crate::vocabulary::NodeId;
 
+/// A starvation of this length is a fault. A shorter one is as ordinary as a time slice.
+pub const STARVATION_MIN: std::time::Duration = std::time::Duration::from_millis(1);
+
 /// An observation of the harness about a process. Only a run with a trace has it, so it does not enter the digest.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case", tag = "what")]
@@ -80,7 +83,7 @@ impl Remark {
     }
 
     /// Describes a decision of the scheduler, if it is one.
-    pub(crate) fn switch(&self) -> Option<String> {
+    pub fn switch(&self) -> Option<String> {
         match self {
             Remark::ThreadSwitch { thread, successor, place } => {
                 Some(format!("{thread} gives way to {successor} {place}"))

@@ -141,10 +141,17 @@ pub type Seed = Hex;
 pub struct Request {
     pub(crate) incarnation: u32,
     pub(crate) number: u32,
-    pub(crate) file: u16,
+    /// The number of its file.
+    pub file: u16,
 }
 
 impl Request {
+    /// Names a request by the boot of its node, its number within that boot, and the number of its file.
+    #[doc(hidden)] // Only the engine issues requests. The tests of other crates need some for their traces.
+    pub const fn new(incarnation: u32, number: u32, file: u16) -> Request {
+        Request { incarnation, number, file }
+    }
+
     /// The file number of the directory itself.
     pub(crate) const DIRECTORY: u16 = u16::MAX;
 

@@ -24,14 +24,15 @@ pub use self::interned::interned;
 pub use self::notice::{DiskError, Link, Refusal};
 pub use self::payload::{Channel, Fact, NoFact, Payload, Protocol, SegmentKind};
 pub use self::plain::{Plain, PlainProtocol};
-pub(crate) use self::sample::{Chance, PPM, below, exponential};
+pub(crate) use self::sample::{Chance, exponential};
+pub use self::sample::{PPM, below};
 pub use self::signature::{is_of_engine, property_of};
 pub use self::status::{Epoch, Status};
 pub use self::time::Time;
-pub(crate) use self::time::{Span, nanos};
+pub use self::time::{Span, nanos};
 
 /// Collects a map by insertion. `collect` would compile a sort for each iterator.
-pub(crate) fn map_of<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> BTreeMap<K, V> {
+pub fn map_of<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> BTreeMap<K, V> {
     let mut map = BTreeMap::new();
     map.extend(entries);
     map

@@ -49,13 +49,13 @@ impl Time {
     }
 
     /// Returns the time `nanos` nanoseconds later.
-    pub(crate) const fn plus_nanos(self, nanos: u64) -> Time {
+    pub const fn plus_nanos(self, nanos: u64) -> Time {
         Time(self.0.saturating_add(nanos))
     }
 }
 
 /// A duration in whole nanoseconds, saturating.
-pub(crate) fn nanos(duration: Duration) -> u64 {
+pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
@@ -89,7 +89,7 @@ impl fmt::Debug for Time {
 }
 
 /// A duration in nanoseconds, printed with a suitable unit: `12us`, `43ms`, `1.250s`.
-pub(crate) struct Span(pub(crate) u64);
+pub struct Span(pub u64);
 
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,8 +1,9 @@
 //! Runs that learn a spin loop, and start again with it.
 
+use explain::Shrinker;
 use sim::{
-    Case, Idle, Io, NOT_SIMULATED, NodeId, Process, Record, Refusal, RunOptions, Shrinker, Spec, SpinLoop,
-    StaticMajority, System, Time,
+    Case, Idle, Io, NOT_SIMULATED, NodeId, Process, Record, Refusal, RunOptions, Spec, SpinLoop, StaticMajority,
+    System, Time,
 };
 
 use crate::rig::{Number, Numbers, Report, calm, run};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use explain::Shrinker;
 use sim::{
     Case, Checker, DiskError, DiskEvent, End, Event, Expansion, Fault, FaultClass, FaultKind, Faults, Flaw, Hex, Io,
-    Item, ItemOutcome, Judgement, Observed, ProcessEvent, Property, Recoverable, Refusal, Request, RunOptions,
-    Shrinker, Target, Time, TracedEvent,
+    Item, ItemOutcome, Judgement, Observed, ProcessEvent, Property, Recoverable, Refusal, Request, RunOptions, Target,
+    Time, TracedEvent,
 };
 
 use crate::lively::{faulty, lively};

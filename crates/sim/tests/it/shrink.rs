@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use explain::{Candidate, Shrinker, Shrunk};
 use sim::{
-    Action, Candidate, Case, Checker, ClientLoad, Cue, Event, Fate, Fault, FaultKind, Flaw, Io, Item, Judgement,
-    NodeId, Observed, Outcome, Point, Process, ProcessEvent, Property, Recoverable, Refusal, RunOptions, Shrinker,
-    Shrunk, Spec, System, Target, Time, Trigger, Types, When,
+    Action, Case, Checker, ClientLoad, Cue, Event, Fate, Fault, FaultKind, Flaw, Io, Item, Judgement, NodeId, Observed,
+    Outcome, Point, Process, ProcessEvent, Property, Recoverable, Refusal, RunOptions, Spec, System, Target, Time,
+    Trigger, Types, When,
 };
 
 use super::rig::{
@@ -32,7 +33,7 @@ fn shrink_with(
     let mut shrinker =
         Shrinker::new(&system.spec, case, &violation.signature, violation.identity().as_str(), EVENTS_MAX);
     if let Some(runs) = patience {
-        shrinker = sim::with_patience(shrinker, runs);
+        shrinker = explain::with_patience(shrinker, runs);
     }
     while !shrinker.is_finished() {
         let out: Vec<Candidate> = (0..at_once).map_while(|_| shrinker.next_candidate()).collect();

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use explain::StoryTeller;
 use sim::{
     Case, Cue, DiskError, Event, Fault, FaultKind, Faults, GRACE_NS, Io, Item, ItemOutcome, Knob, NodeId, PlanEvent,
-    Point, ProcessEvent, Refusal, Request, SIGCONT_PPM, SIGTERM_PPM, Signal, Stop, StoryTeller, Target, Time, Trigger,
-    When,
+    Point, ProcessEvent, Refusal, Request, SIGCONT_PPM, SIGTERM_PPM, Signal, Stop, Target, Time, Trigger, When,
 };
 
 use crate::rig::{

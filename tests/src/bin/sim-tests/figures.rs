@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use campaign::HealthCheck;
-use scenarios::canary::Message;
+use core_testbed::canary::Message;
 use sim::knobs::TIMER_SLACK_NS;
 use sim::{Faults, Io, NoFact, NodeId, Process, Protocol, Refusal, Time};
 

@@ -5,7 +5,7 @@ use std::env;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use hosting::logs;
+use adapters::logs;
 use sim::{Faults, Io, NoFact, NodeId, Payload, Process, Protocol, Refusal, Time};
 
 pub(super) fn main() -> ExitCode {

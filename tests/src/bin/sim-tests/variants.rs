@@ -10,7 +10,7 @@
 use std::env;
 use std::process::ExitCode;
 
-use scenarios::canary::{self, Election, Message, Voter};
+use core_testbed::canary::{self, Election, Message, Voter};
 use sim::{Checker, Fact, FaultKind, Flaw, Io, Judgement, NodeId, Observed, Process, Refusal, Time};
 
 pub(super) fn main() -> ExitCode {

@@ -5,8 +5,8 @@
 mod raft;
 mod ring;
 
+use crate::registered;
 use sim::{Case, End, Event, Expansion, FaultKind, Hex, NodeId, Outcome, PlanEvent, Record, RunOptions, Time};
-use tests::registered;
 
 /// Returns a case with three nodes, one client and no faults.
 fn calm(scenario: &str, seed: u64, operations: u32, knobs: &[(&str, u64)]) -> Case {

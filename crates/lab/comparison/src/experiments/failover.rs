@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use campaign::Base;
-use scenarios::replicated;
+use core_testbed::replicated;
 use sim::{Fault, NodeId, OperationId, Seed, Target};
 
 use super::seeds;

@@ -2,8 +2,8 @@
 
 use std::marker::PhantomData;
 
-use hosting::{Next, Pending, Workload};
-use scenarios::replicated::{self, Answer, Command, Message, Packet, Peer};
+use adapters::{Next, Pending, Workload};
+use core_testbed::replicated::{self, Answer, Command, Message, Packet, Peer};
 use sim::{Io, NodeId, OperationId};
 
 use super::Lab;
@@ -14,7 +14,7 @@ pub(crate) const LOAD: NodeId = NodeId::client(1);
 /// The client that tests the cluster after a fault.
 pub(crate) const PROBE: NodeId = NodeId::client(2);
 
-pub(super) type Client<M> = hosting::Client<Names<M>>;
+pub(super) type Client<M> = adapters::Client<Names<M>>;
 
 pub(super) struct Names<M>(PhantomData<M>);
 

@@ -1,6 +1,7 @@
 //! Counts the messages and syncs of a node.
 
-use scenarios::replicated::{Message, Mixed, Packet, Peer, encoded_size};
+use full_testbed::Mixed;
+use core_testbed::replicated::{Message, Packet, Peer, encoded_size};
 use serde::Serialize;
 use sim::{DiskError, Io, Link, NodeId, Process, Refusal, Request, Time};
 

@@ -1,12 +1,12 @@
 //! The workload of a client: it tells one node after the other to leave, for a while or for good.
 
-use hosting::{Next, Pending, Workload, any_node};
+use adapters::{Next, Pending, Workload, any_node};
 use sim::{Io, NodeId, OperationId, Time, sample};
 
 use super::message::{Leave, Message, Protocol};
 
 /// A client with at most one operation at a time.
-pub type Client = hosting::Client<Leaves>;
+pub type Client = adapters::Client<Leaves>;
 
 /// Orders to leave the group.
 #[derive(Clone, Default)]

@@ -4,7 +4,7 @@ use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;
 
 use foca::{Config, PeriodicParams};
-use hosting::Workload;
+use adapters::Workload;
 use sim::{Case, Io};
 
 use super::client::Leaves;

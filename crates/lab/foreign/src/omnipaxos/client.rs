@@ -1,6 +1,6 @@
 //! The workload of a client: it appends one command after the other, until each is decided, and reads what is decided.
 
-use hosting::{Next, Pending, Workload, any_node};
+use adapters::{Next, Pending, Workload, any_node};
 use oracle::consensus::{Acknowledged, Read};
 use sim::{Io, NodeId, OperationId, content_hash, sample};
 
@@ -8,7 +8,7 @@ use super::command::Command;
 use super::message::{Answer, Message, Operation, Protocol, Reply, Stretch, Wanted};
 
 /// A client with at most one operation at a time.
-pub type Client<const S: bool> = hosting::Client<AppendsAndReads<S>>;
+pub type Client<const S: bool> = adapters::Client<AppendsAndReads<S>>;
 
 /// Commands for the log, and reads of it.
 #[derive(Clone, Default)]

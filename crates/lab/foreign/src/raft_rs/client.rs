@@ -1,6 +1,6 @@
 //! The workload of the clients: operations on a few keys.
 
-use hosting::{Next, Pending, Workload};
+use adapters::{Next, Pending, Workload};
 use oracle::linearizability::model::map::{Action, Operation};
 use sim::{Io, NodeId, OperationId, sample};
 

@@ -29,7 +29,7 @@ mod storage;
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
-use hosting::Client;
+use adapters::Client;
 use oracle::consensus;
 use oracle::linearizability::Linearizability;
 use sim::{AllReturn, Case, Checks, Fault, Item, Plan, Target, Time};

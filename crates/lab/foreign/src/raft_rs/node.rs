@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use hosting::{Found, Journal, LogState};
+use adapters::{Found, Journal, LogState};
 use oracle::consensus::{self, Acknowledged, LogFact};
 use oracle::linearizability::model::map::Action;
 use protobuf::Message as _;
@@ -92,7 +92,7 @@ impl Process for Node {
             self.node.tick();
         }
         if sample::below(io.draw("transfer"), io.knob("transfer_ticks")) == 0 {
-            let peer = hosting::any_node(io.draw("transferee"), io);
+            let peer = adapters::any_node(io.draw("transferee"), io);
             self.node.transfer_leader(raft_id(peer));
         }
         self.change_members_sometimes(io);

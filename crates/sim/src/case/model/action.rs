@@ -95,7 +95,7 @@ impl Action {
     ];
 
     /// The fault that the cluster suffers. The survival budget, `--without` and reports treat the action as this fault.
-    pub(crate) fn fault(&self) -> Option<Fault> {
+    pub fn fault(&self) -> Option<Fault> {
         match self {
             Action::Inject(fault) => Some(*fault),
             Action::ChangeVersion(_) | Action::StopGracefully => Some(Fault::Stop),

@@ -150,11 +150,12 @@ impl Case {
     }
 
     /// The chance of an unsynced write to survive a crash.
-    pub(crate) fn unsynced_kept_ppm(&self) -> u64 {
+    pub fn unsynced_kept_ppm(&self) -> u64 {
         self.knobs.get(UNSYNCED_KEPT_PPM).copied().unwrap_or(PPM.into())
     }
 
-    pub(crate) fn with_later_boot_seed(mut self, distance: u32) -> Case {
+    /// Returns the same case with another warm-up, if it has a boot seed.
+    pub fn with_later_boot_seed(mut self, distance: u32) -> Case {
         self.settings.boot_seed.iter_mut().for_each(|seed| seed.0 = seed.0.saturating_add(distance.into()));
         self
     }

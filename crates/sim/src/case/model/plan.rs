@@ -86,7 +86,7 @@ impl Plan {
     }
 
     /// Returns the time for which an item lasts before the heal.
-    pub(crate) fn period(&self, item: &Item, strike: Time) -> Range<Time> {
+    pub fn period(&self, item: &Item, strike: Time) -> Range<Time> {
         strike..strike.plus_nanos(item.lasts_ns.unwrap_or(u64::MAX)).min(self.heal.at_ns)
     }
 }

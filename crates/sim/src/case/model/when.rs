@@ -83,7 +83,7 @@ impl When {
     }
 
     /// What it waits for, besides its time.
-    pub(crate) fn cue(&self) -> Option<&Cue> {
+    pub fn cue(&self) -> Option<&Cue> {
         self.trigger.as_ref().map(|trigger| &trigger.cue)
     }
 }

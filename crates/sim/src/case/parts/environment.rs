@@ -77,7 +77,7 @@ impl Network {
     }
 
     /// Returns the possible fault kinds of this network.
-    pub(crate) fn kinds(&self) -> impl Iterator<Item = FaultKind> + use<> {
+    pub fn kinds(&self) -> impl Iterator<Item = FaultKind> + use<> {
         let limits =
             [(FaultKind::Bandwidth, self.bandwidth_bytes_per_s), (FaultKind::QueueOverflow, self.queue_max_bytes)];
         let rates = self.rates().map(|(kind, ppm)| (kind, u64::from(ppm)));

@@ -246,12 +246,12 @@ impl FaultKind {
     }
 
     /// Whether it cuts links until it ends.
-    pub(crate) const fn cuts_links(self) -> bool {
+    pub const fn cuts_links(self) -> bool {
         matches!(self, FaultKind::Partition | FaultKind::OneWayPartition | FaultKind::PartialPartition)
     }
 
     /// Whether it takes a process, a disk or a link out of service until it ends.
-    pub(crate) const fn is_outage(self) -> bool {
+    pub const fn is_outage(self) -> bool {
         self.cuts_links()
             || matches!(self, FaultKind::Clog | FaultKind::DiskStall | FaultKind::Wipe)
             || !matches!(self.harm(), Harm::None | Harm::Damage)

@@ -53,10 +53,11 @@ impl fmt::Display for ThreadSchedule {
 /// A set of switches between threads. Six parts of its hash each put a switch into one of eight buckets, so there are 48 buckets.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(try_from = "BucketsForm", into = "BucketsForm")]
-pub struct SwitchBuckets(pub(crate) u64);
+pub struct SwitchBuckets(pub u64);
 
 impl SwitchBuckets {
-    pub(crate) const ALL: SwitchBuckets = SwitchBuckets((1 << 48) - 1);
+    /// The set of all buckets.
+    pub const ALL: SwitchBuckets = SwitchBuckets((1 << 48) - 1);
 
     /// Returns a byte for each part of the hash, with a bit for each bucket.
     pub fn bytes(self) -> [u8; 6] {

@@ -3,7 +3,6 @@
 use std::mem;
 
 use super::{Due, Input, Phase, Shell, Slot};
-use crate::case::operator::Membership;
 use crate::case::parts::FaultKind;
 use crate::engine::disk::{Blow, CrashLosses, SectorFate};
 use crate::engine::process::{Rare, Stop};

@@ -60,7 +60,7 @@ impl dyn Shell {
 
 impl Fault {
     /// The size of the fault, if it has one. The shrinker simplifies this number.
-    pub(crate) fn size(self) -> Option<u64> {
+    pub fn size(self) -> Option<u64> {
         match self.kind().family() {
             Family::Process => process::size(self),
             Family::Clock => clock::size(self),
@@ -71,7 +71,7 @@ impl Fault {
 
     /// The fault with another size.
     #[must_use]
-    pub(crate) fn resized(self, size: u64) -> Fault {
+    pub fn resized(self, size: u64) -> Fault {
         match self.kind().family() {
             Family::Process => process::resized(self, size),
             Family::Clock => clock::resized(self, size),

@@ -1,4 +1,0 @@
-//! Explains a failing run: its story, and the smallest case with the same failure.
-
-pub(crate) mod shrink;
-pub(crate) mod story;
