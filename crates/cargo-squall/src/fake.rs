@@ -21,7 +21,7 @@ impl Fake {
         let directory = env::temp_dir().join(format!("cargo-squall-{name}-{}", process::id()));
         fs::create_dir_all(&directory).expect("a directory can be created");
         let path = directory.join("program");
-        let script = format!("#!/bin/sh\norder() {{ printf %s \"$SIM_COMMAND\"; }}\necho '{MARKER}'\n{commands}\n");
+        let script = format!("#!/bin/sh\norder() {{ printf %s \"$SQUALL_HANDOVER\"; }}\necho '{MARKER}'\n{commands}\n");
         // Another test may start a program while this one writes the script, and a program open for writing cannot start.
         let write = "printf %s \"$1\" > \"$0\" && chmod +x \"$0\"";
         let written = Command::new("sh").arg("-c").arg(write).arg(&path).arg(script).status();

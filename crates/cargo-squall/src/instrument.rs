@@ -26,7 +26,7 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 16] = [
+pub const HARNESS: [&str; 17] = [
     "squall",
     "squall-applications",
     "squall-async",
@@ -34,6 +34,7 @@ pub const HARNESS: [&str; 16] = [
     "squall-campaign",
     "squall-clients",
     "squall-decoders",
+    "squall-explain",
     "squall-history",
     "squall-adapters",
     "squall-intercept",

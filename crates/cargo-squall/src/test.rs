@@ -3,7 +3,7 @@
 use std::io::{self, BufReader, Write};
 use std::process::{Command, Stdio};
 
-use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE, is_interrupted, skip_to_marker};
+use campaign::cli::{Exit, Handover, is_interrupted, skip_to_marker};
 
 use crate::child::passing_on_signals;
 use crate::error::Error;
@@ -43,7 +43,6 @@ impl Program {
 /// Returns a command that gives an order to one test of a program, or to all of them.
 pub fn command(program: &Program, test: Option<&str>, handover: &Handover) -> Command {
     let mut command = program.command();
-    command.env(SUMMARY_VARIABLE, "1");
     handover.give(&mut command, test);
     command
 }

@@ -7,7 +7,8 @@ use std::path::Path;
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 
-/// A command with the arguments that the user has typed. It has no defaults, because a test of an older release may lack their options.
+/// A command with the arguments that the user has typed. It has no defaults, because clap would take those for typed values, and refuse
+/// the ones that conflict.
 #[derive(Clone, Default)]
 pub struct Words {
     names: Vec<String>,

@@ -202,7 +202,7 @@ fn damaged_cache_is_repaired_and_a_copied_one_is_used() {
         .write("c.yaml", "x-squall: { duration: 1s }\nservices: { a: { image: db, volumes: ['./mounted:/mounted'] } }");
     folder.run("mkdir images; gzip < db.tar > images/db.tar.gz").shows(0, "");
     let repairs = |damage: &str| {
-        let of_text = |text| format!("$(grep -rlx 'sound {text}' .cache/squall/images-1/*/)");
+        let of_text = |text| format!("$(grep -rlx 'sound {text}' .cache/squall/images-2/*/)");
         let files = format!("motto={}; mount=\"{}\"", of_text("motto"), of_text("mount"));
         let ended = folder.run(&format!("{files}; {damage}; {SQUALL} run c.yaml"));
         ended.shows(0, "| sound motto sound mount\n").text.matches("sim: repairing ").count()
@@ -214,7 +214,7 @@ fn damaged_cache_is_repaired_and_a_copied_one_is_used() {
         ("mv $motto ${motto}0000", 1),
         ("touch -r $motto time; echo wrong motto > $motto; touch -r time $motto", 1),
         ("for file in $mount; do echo wrong mount > $file; done", 1),
-        ("truncate --size 1000 .cache/squall/images-1/*.tar", 1),
+        ("truncate --size 1000 .cache/squall/images-2/*.tar", 1),
     ] {
         assert_eq!(repairs(damage), expected, "{damage}");
     }

@@ -16,14 +16,11 @@ use crate::environment::threads::end_with_parent;
 use crate::scenario::Scenario;
 
 /// The variable with the [`Handover`], as JSON.
-const VARIABLE: &str = "SIM_COMMAND";
+const VARIABLE: &str = "SQUALL_HANDOVER";
 
 /// The line before the output of a command. Everything above comes from the test runner. The line is also part of each program
 /// that can call `check()`.
 pub const MARKER: &str = "-- output of cargo squall --";
-
-/// The variable with which `cargo squall` announces that it prints one summary for all tests. Without it, each test prints its own.
-pub const SUMMARY_VARIABLE: &str = "SIM_COMMAND_SUMMARY";
 
 /// An order for `check()`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -125,12 +122,6 @@ impl Program<'_> {
     /// Returns a path of the command line. In a test it starts in the directory of the user, and not in that of the package.
     pub(super) fn path(self, typed: &Path) -> PathBuf {
         self.host.map_or_else(|| typed.to_owned(), |host| host.request.directory.join(typed))
-    }
-
-    /// Whether the caller prints the summary of a campaign.
-    #[expect(clippy::disallowed_methods, reason = "the variable belongs to the order")]
-    pub(super) fn has_summary_elsewhere(self) -> bool {
-        self.host.is_some() && env::var_os(SUMMARY_VARIABLE).is_some()
     }
 
     /// Returns a command that starts this program again with other arguments.

@@ -65,7 +65,7 @@ use self::error::Error;
 pub use self::exec::Exec;
 use self::handover::Host;
 pub(crate) use self::handover::take_over;
-pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE, skip_to_marker};
+pub use self::handover::{Handover, MARKER, Request, skip_to_marker};
 pub use self::progress::{deferring_signals, interruption, is_interrupted};
 pub use self::results::cases_of;
 pub use self::tree::{assert_examples, examples, parse, refuse, with_examples};

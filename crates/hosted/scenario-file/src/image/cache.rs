@@ -10,7 +10,7 @@ use programs::user_cache;
 use super::seal::{self, CacheIntegrity};
 
 /// A new form of its entries needs a new number.
-const FOLDER: &str = "images-1";
+const FOLDER: &str = "images-2";
 
 /// Returns the path of an entry. If it is missing or damaged, `create` first makes a file or a folder at another path.
 pub(super) fn entry(name: &str, create: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<PathBuf> {

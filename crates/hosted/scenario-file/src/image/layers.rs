@@ -16,7 +16,6 @@ const FILES_MAX: u32 = 2_000_000;
 /// The limit for all bytes between two files. `tar` would read a name of any length into memory.
 const HEADER_BYTES_MAX: u64 = 1 << 20;
 const PATH_BYTES_MAX: usize = 4_096;
-const TEXT_BYTES_MAX: u64 = 1 << 20;
 
 const WHITEOUT: &[u8] = b".wh.";
 /// After the prefix of a whiteout, this name hides all siblings.
@@ -78,19 +77,8 @@ impl UnpackedTree {
         expect_digest(digest, &finish(rest.hasher))
     }
 
-    /// Returns the content of a small file, or nothing.
-    pub(super) fn text(&self, path: &str) -> String {
-        let Some(Entry { content: Content::File(number, ..=TEXT_BYTES_MAX), .. }) =
-            self.find(format!("{path}/").as_bytes())
-        else {
-            return String::new();
-        };
-        String::from_utf8_lossy(&fs::read(self.path_of(number)).unwrap_or_default()).into_owned()
-    }
-
-    /// Adds the mount points of a container, writes the listings, and removes the files that a later layer has hidden. Returns the number
-    /// of real files.
-    pub(super) fn finish(mut self) -> io::Result<usize> {
+    /// Adds the mount points of a container, writes the listings, and removes the files that a later layer has hidden.
+    pub(super) fn finish(mut self) -> io::Result<()> {
         self.listing(0).retain(|name, _| !matches!(&name[..], b"dev" | b"proc" | b"sys"));
         self.make_folder(b"/etc/")?;
         let (devices, shared) =
@@ -113,7 +101,7 @@ impl UnpackedTree {
         (1..=self.last_number)
             .filter(|number| !used.contains(number))
             .for_each(|number| drop(fs::remove_file(self.path_of(number))));
-        Ok(used.len())
+        Ok(())
     }
 
     fn add(&mut self, path: &[u8], member: &mut tar::Entry<'_, VerifiedLayerStream<'_>>) -> io::Result<()> {

@@ -41,8 +41,7 @@ pub(crate) use self::mounts::MountLayer;
 use self::seal::CacheIntegrity;
 pub(crate) use self::sources::PullPolicy;
 
-/// The file of an unpacked image that has its [`Summary`].
-const SUMMARY: &str = "summary.json";
+const PASSWD_BYTES_MAX: u64 = 1 << 20;
 
 /// Docker appeared in 2013. An earlier time of creation, such as 1970 or 1980, is the constant of a reproducible build.
 const FIRST_IMAGE_S: u64 = 1_356_998_400;
@@ -59,13 +58,6 @@ pub(crate) struct Image {
     passwd: String,
 }
 
-#[derive(Serialize, Deserialize)]
-struct Summary {
-    /// Earlier versions share the cache, and count the files in place of a look at the seal.
-    files: usize,
-    passwd: String,
-}
-
 impl Image {
     /// Opens the image with a name, or with a path from the folder of a scenario. An error is one line.
     pub(crate) fn open(name: &str, beside: &Path, pull: PullPolicy) -> io::Result<Image> {
@@ -78,16 +70,19 @@ impl Image {
                 let applied = archive.open(layer).and_then(|layer| tree.apply(layer, digest));
                 applied.map_err(|error| io::Error::other(format!("layer {number}: {error}")))?;
             }
-            let summary = Summary { passwd: tree.text("/etc/passwd"), files: tree.finish()? };
-            fs::write(folder.join(SUMMARY), serde_json::to_vec(&summary)?)
+            tree.finish()
         })?;
-        Ok(Image {
+        let mut image = Image {
             digest,
             created_s: created.and_then(|time| parse_date(time.as_str()?)).filter(|time_s| *time_s >= FIRST_IMAGE_S),
             defaults: config.unwrap_or_default(),
-            passwd: summary(&folder)?.passwd,
+            passwd: String::new(),
             folders: vec![folder.display().to_string()],
-        })
+        };
+        if let Some(Content::File(number, ..=PASSWD_BYTES_MAX)) = image.find("/etc/passwd").map(|entry| entry.content) {
+            image.passwd = String::from_utf8_lossy(&image.bytes(number).unwrap_or_default()).into_owned();
+        }
+        Ok(image)
     }
 
     /// Returns the home folder of `USER[:GROUP]`, which a container runtime puts into `HOME`.
@@ -175,20 +170,11 @@ impl Image {
             if nurseries::program_of_copy().is_none() && seal::condition(&copy) == CacheIntegrity::Damaged {
                 return Err(io::Error::other(format!("the files in {copy:?} have changed: make the bundle again")));
             }
-            summary(&copy).map(drop)
+            fs::read_dir(&copy).map(drop)
         })
     }
 }
 
 fn folder_name(digest: &str) -> String {
     digest.replace(':', "-")
-}
-
-fn summary(folder: &Path) -> io::Result<Summary> {
-    let summary: Summary = serde_json::from_slice(&fs::read(folder.join(SUMMARY))?)?;
-    if fs::read_dir(folder)?.count() > summary.files {
-        Ok(summary)
-    } else {
-        Err(io::Error::other(format!("some of its files are missing in {folder:?}")))
-    }
 }

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use os::image::{Content, Entry, Listing};
 
 use super::streams::{digest_of, digest_of_file};
-use super::{Image, SUMMARY, Summary, cache, folder_name};
+use super::{Image, cache, folder_name};
 
 /// The limits for the bind mounts of one container. Each start reads them all.
 const BOUND_BYTES_MAX: u64 = 2 << 30;
@@ -188,8 +188,7 @@ impl MountLayer<'_> {
                 }
             }
         }
-        let summary = Summary { files: self.listings.len() + self.files.len(), passwd: String::new() };
-        fs::write(folder.join(SUMMARY), serde_json::to_vec(&summary)?)
+        Ok(())
     }
 
     fn listing(&mut self, number: u32) -> &mut Listing {

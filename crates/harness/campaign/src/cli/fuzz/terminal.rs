@@ -97,7 +97,8 @@ impl Fuzzed<'_> {
         }
         let summary = match results {
             Some(results) if self.handling.verbose => results.verdict(),
-            Some(results) if !self.context.program.has_summary_elsewhere() => results.summary(),
+            // `cargo squall` prints one summary for all tests.
+            Some(results) if self.context.program.host.is_none() => results.summary(),
             _ => Rows::default(),
         };
         let tables = (!tables.is_empty()).then(|| Row::from(String::from_utf8_lossy(&tables).into_owned()));

@@ -69,8 +69,8 @@ struct Scenario {
     wall_ns: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     median_seed: Option<MedianSeed>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    extent: Option<Extent>,
+    #[serde(default)]
+    extent: Extent,
     failures: Vec<Failure>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     incidents: Vec<Incident>,
@@ -294,7 +294,7 @@ impl Results {
                     .warnings(scenario)
                     .map(|[kind, seen, advice]| format!("{kind}: {seen}; {advice}"))
                     .collect(),
-                accepted: scenario.extent.as_ref().map_or(0, |extent| extent.accepted),
+                accepted: scenario.extent.accepted,
             });
         }
         for stored in &self.stored_cases {

@@ -80,7 +80,7 @@ impl Results {
             return self.verdict_with(None);
         };
         let scenario = self.scenarios.iter().find(|it| it.name == name);
-        let (mut lines, extent) = (own.reasons(), scenario.map(Scenario::extent).unwrap_or_default());
+        let (mut lines, extent) = (own.reasons(), scenario.map(|it| it.extent.clone()).unwrap_or_default());
         lines.sort_by_key(|(word, _)| *word);
         lines.extend(lines.is_empty().then(|| match () {
             () if is_interrupted => (Word::Interrupted, "no run has failed so far".to_owned()),
@@ -94,7 +94,7 @@ impl Results {
 
     /// Returns the line of one scenario among several.
     pub(super) fn line_of(&self, scenario: &Scenario) -> Row {
-        let (name, extent) = (&scenario.name, scenario.extent());
+        let (name, extent) = (&scenario.name, &scenario.extent);
         let own = self.simulations().into_iter().find(|it| it.name == name);
         match own.and_then(|it| it.reasons().into_iter().map(|(word, _)| word).min()) {
             Some(Word::Untested) => Row::labelled(Some(Tone::Bad), "untested", 6, name),
@@ -107,9 +107,9 @@ impl Results {
     }
 
     fn extent(&self) -> Extent {
-        let mut sum = self.scenarios.iter().map(Scenario::extent).reduce(Extent::plus).unwrap_or_default();
+        let mut sum = self.scenarios.iter().map(|it| it.extent.clone()).reduce(Extent::plus).unwrap_or_default();
         if self.scenarios.len() > 1 {
-            let unfinished = self.scenarios.iter().filter(|it| !it.extent().untried.is_empty());
+            let unfinished = self.scenarios.iter().filter(|it| !it.extent.untried.is_empty());
             let names = Vec::from_iter(unfinished.map(|it| it.name.as_str()));
             sum.untried = Vec::from_iter((!names.is_empty()).then(|| format!("some faults of {}", in_words(&names))));
             sum.held = format!("all {} properties held", sum.properties);
@@ -189,16 +189,5 @@ impl Failure {
     /// A further trigger of one failure has none.
     fn headline(&self) -> Option<&str> {
         self.rest.get("headline")?.as_str()
-    }
-}
-
-impl Scenario {
-    /// The tests of a project can have an older release than `cargo squall`.
-    fn extent(&self) -> Extent {
-        let mut extent = self.extent.clone().unwrap_or_default();
-        if self.extent.is_none() {
-            (extent.held, extent.random_runs) = ("each property held".to_owned(), self.seeds);
-        }
-        extent
     }
 }
