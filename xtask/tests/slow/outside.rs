@@ -13,7 +13,7 @@ use crate::tutorial::root;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `squall-async`, and the packages that it needs.
-const PACKAGES: [&str; 8] = [
+const PACKAGES: [&str; 9] = [
     "squall-async",
     "squall-campaign",
     "squall-decoders",
@@ -22,6 +22,7 @@ const PACKAGES: [&str; 8] = [
     "squall-os",
     "squall-programs",
     "squall-sim",
+    "squall-wire",
 ];
 
 #[test]

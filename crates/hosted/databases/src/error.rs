@@ -17,6 +17,12 @@ pub enum ReadError {
     Malformed,
 }
 
+impl From<wire::Malformed> for ReadError {
+    fn from(_: wire::Malformed) -> ReadError {
+        ReadError::Malformed
+    }
+}
+
 pub(crate) fn check_limits(row_count: usize, size: usize) -> Result<(), ReadError> {
     if row_count > ROWS_MAX || size > SIZE_MAX { Err(ReadError::TooLarge) } else { Ok(()) }
 }

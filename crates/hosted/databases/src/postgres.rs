@@ -1,5 +1,7 @@
 //! The queries and the messages of PostgreSQL 12 and later.
 
+use wire::postgres;
+
 use crate::dialect::{Column, Dialect, Fields, Message, Table};
 use crate::error::ReadError;
 use crate::exchange::refused;
@@ -80,20 +82,15 @@ impl Dialect for Postgres {
     }
 
     fn encode(&self, query: &str) -> Vec<u8> {
-        [b"Q", &(query.len() as u32 + 5).to_be_bytes()[..], query.as_bytes(), b"\0"].concat()
+        postgres::message(b'Q', &[query.as_bytes(), b"\0"].concat())
     }
 
     fn decode(&mut self, bytes: &mut &[u8]) -> Result<Option<Message>, ReadError> {
-        let Some(&[kind, ref len @ ..]) = bytes.first_chunk::<5>() else { return Ok(None) };
-        let Some(message) = bytes.split_off(..u32::from_be_bytes(*len) as usize + 1) else { return Ok(None) };
-        let body = message.get(5..).ok_or(ReadError::Malformed)?;
+        let Some((kind, body)) = postgres::take(bytes)? else { return Ok(None) };
         Ok(Some(match kind {
             b'D' => Message::Row(fields(body).ok_or(ReadError::Malformed)?),
             b'Z' => Message::End,
-            b'E' => {
-                let message = body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(b"M"));
-                return Err(message.map_or(ReadError::Malformed, refused));
-            }
+            b'E' => return Err(postgres::field(body, b'M').map_or(ReadError::Malformed, refused)),
             // A notification, the end of a statement, a notice, a new setting, and the names of columns.
             b'A' | b'C' | b'N' | b'S' | b'T' => Message::Other,
             _ => return Err(ReadError::Malformed),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use decoders::masked;
+use wire::resp::{self, Header};
 
 use crate::cache::Cache;
 use crate::chunk::{Chunk, ChunkId};
@@ -34,19 +35,12 @@ enum Stage {
     Content { left: usize, id: ChunkId },
 }
 
-enum Value<'a> {
-    Status,
-    Array(usize),
-    String(&'a [u8]),
-}
-
 impl RedisExchange {
     pub(crate) fn start(login: &[u8], cache: Arc<Cache>) -> (RedisExchange, Vec<u8>) {
         let offered = cache.offer_to_redis();
         let ids = String::from_iter(offered.keys().map(|id| hex(id)));
         let words = ["EVAL", SCRIPT, "0", &ROWS_MAX.to_string(), &SIZE_MAX.to_string(), &ids];
-        let strings = String::from_iter(words.map(|word| format!("${}\r\n{word}\r\n", word.len())));
-        let request = [login, format!("*{}\r\n{strings}", words.len()).as_bytes()].concat();
+        let request = [login, &resp::command(&words)].concat();
         let stage = if login.is_empty() { Stage::Count } else { Stage::Login };
         (RedisExchange { cache, offered, stage, contents: ContentsBuilder::default() }, request)
     }
@@ -65,15 +59,16 @@ impl RedisExchange {
 
 impl Exchange for RedisExchange {
     fn hear(&mut self, bytes: &mut &[u8]) -> Result<Progress, ReadError> {
-        while let Some(value) = next_value(bytes)? {
-            self.stage = match (self.stage, value) {
-                (Stage::Login, Value::Status) => Stage::Count,
-                (Stage::Count, Value::Array(len)) if len <= 2 * ROWS_MAX => Stage::Id { left: len / 2 },
-                (Stage::Id { left }, Value::String(id)) => {
-                    Stage::Content { left, id: parse_id(id).ok_or(ReadError::Malformed)? }
+        while let Some((header, string)) = resp::take(bytes)? {
+            self.stage = match (self.stage, header) {
+                (_, Header::Error(message)) => return Err(error(message)),
+                (Stage::Login, Header::Simple(_)) => Stage::Count,
+                (Stage::Count, Header::Array(len)) if len <= 2 * ROWS_MAX => Stage::Id { left: len / 2 },
+                (Stage::Id { left }, Header::Bulk(_)) => {
+                    Stage::Content { left, id: parse_id(string).ok_or(ReadError::Malformed)? }
                 }
-                (Stage::Content { left, id }, Value::String(content)) => {
-                    self.contents.add(self.chunk(id, content)?)?;
+                (Stage::Content { left, id }, Header::Bulk(_)) => {
+                    self.contents.add(self.chunk(id, string)?)?;
                     Stage::Id { left: left - 1 }
                 }
                 _ => return Err(ReadError::Malformed),
@@ -88,25 +83,9 @@ impl Exchange for RedisExchange {
     }
 }
 
-/// Takes the next value of RESP2 if it is whole. An array is only its length.
-fn next_value<'a>(bytes: &mut &'a [u8]) -> Result<Option<Value<'a>>, ReadError> {
-    let Some(end) = bytes.iter().position(|byte| *byte == b'\n') else { return Ok(None) };
-    let (line, mut rest) = (bytes[..end].trim_ascii_end(), &bytes[end + 1..]);
-    let len = |digits| str::from_utf8(digits).ok().and_then(|it| it.parse::<usize>().ok()).ok_or(ReadError::Malformed);
-    let value = match line {
-        [b'+', ..] => Value::Status,
-        [b'*', digits @ ..] => Value::Array(len(digits)?),
-        [b'$', digits @ ..] => match (rest.split_off(..len(digits)?), rest.split_off(..2)) {
-            (Some(string), Some(_)) => Value::String(string),
-            _ => return Ok(None),
-        },
-        // The server puts words of its own around the error of a script.
-        [b'-', ..] if line.windows(TOO_LARGE.len()).any(|it| it == TOO_LARGE) => return Err(ReadError::TooLarge),
-        [b'-', message @ ..] => return Err(refused(message)),
-        _ => return Err(ReadError::Malformed),
-    };
-    *bytes = rest;
-    Ok(Some(value))
+/// The server puts words of its own around the error of a script.
+fn error(message: &[u8]) -> ReadError {
+    if message.windows(TOO_LARGE.len()).any(|it| it == TOO_LARGE) { ReadError::TooLarge } else { refused(message) }
 }
 
 fn parse_id(digits: &[u8]) -> Option<ChunkId> {

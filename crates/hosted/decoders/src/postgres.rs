@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use sim::{DependencyFault, DependencyFaults};
+use wire::postgres::{self, HEADER_LEN, LENGTH_LEN};
 
 use super::batch::{Batch, NAMED_MAX, Written, may_hold_lock, may_run_long};
 use super::commits::Commits;
@@ -63,9 +64,9 @@ impl ProtocolDecoder for PostgresDecoder {
     fn expects(&self, side: Side) -> ExpectedFrame {
         ExpectedFrame::Bytes(match (self.headers[side as usize], side) {
             (Some((_, len)), _) => len,
-            (None, Side::Client) if !self.is_started => 4,
+            (None, Side::Client) if !self.is_started => LENGTH_LEN,
             (None, Side::Server) if self.negotiates => 1,
-            (None, _) => 5,
+            (None, _) => HEADER_LEN,
         })
     }
 
@@ -78,7 +79,7 @@ impl ProtocolDecoder for PostgresDecoder {
             }
             (None, _) => {
                 let (kind, len) = part.split_last_chunk()?;
-                let len = usize::try_from(u32::from_be_bytes(*len).checked_sub(4)?).ok()?;
+                let len = postgres::body_len(*len).ok()?;
                 let kind = kind.first().map_or(Some(0), |kind| kind.is_ascii_alphanumeric().then_some(*kind))?;
                 self.headers[side as usize] = Some((kind, len));
                 Some(())
@@ -207,11 +208,11 @@ impl PostgresDecoder {
     }
 
     fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
-        let field = |code: &[u8]| body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(code));
+        let field = |code| postgres::field(body, code);
         self.has_error |= kind == b'E';
         let result = match kind {
             b'C' => {
-                let tag = shown(field(b"")?, TEXT_MAX);
+                let tag = shown(body.split(|byte| *byte == 0).next()?, TEXT_MAX);
                 self.commits.on_result(tag == "ROLLBACK");
                 tag
             }
@@ -220,7 +221,7 @@ impl PostgresDecoder {
                 self.commits.on_result(false);
                 return Some(());
             }
-            b'E' => shown(&[field(b"S")?, b": ", field(b"M")?].concat(), TEXT_MAX),
+            b'E' => shown(&[field(b'S')?, b": ", field(b'M')?].concat(), TEXT_MAX),
             b'A' => {
                 messages.push(DecodedMessage::data("a notification".to_owned()));
                 return Some(());
@@ -242,7 +243,7 @@ impl PostgresDecoder {
             b'W' => return None,
             _ => return Some(()),
         };
-        if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
+        if kind == b'E' && matches!(field(b'V').or(field(b'S')), Some(b"FATAL" | b"PANIC")) {
             self.session = None;
             messages.push(DecodedMessage::new(MessageKind::Fatal, result));
         } else if self.results.len() < NAMED_MAX || kind == b'E' {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use sim::DependencyFaults;
+use wire::resp::{self, END, Header};
 
 use super::framer::{ExpectedFrame, KEPT_MAX};
 use super::resp_refusal::{self, REFUSALS, Script};
@@ -226,27 +227,27 @@ impl PartialValue {
     /// Takes a line or a string, and returns whether the value is complete.
     fn take(&mut self, part: &[u8]) -> Option<bool> {
         if let Some(len) = self.string.take() {
-            self.keep(&part[..part.len().min(len - 2)]);
+            self.keep(&part[..part.len().min(len - END.len())]);
         } else {
-            let (kind, rest) = part.split_first()?;
+            let kind = part.first()?;
             self.kind.get_or_insert(*kind);
             if self.open.len() <= 1 && self.errors.len() <= PENDING_MAX {
                 self.errors.push(matches!(kind, b'-' | b'!'));
             }
-            let number = || str::from_utf8(rest).ok()?.parse::<usize>().ok();
-            match kind {
-                b'$' | b'*' if rest == b"-1" => self.keep(b"nil"),
-                b'$' | b'=' | b'!' => {
-                    return number()?.checked_add(2).map(|len| self.string = Some(len)).map(|()| false);
+            match Header::parse(part).ok()? {
+                Header::Simple(word) | Header::Error(word) | Header::Integer(word) | Header::Scalar(word) => {
+                    self.keep(word)
                 }
-                b'*' | b'~' | b'>' | b'%' if rest == b"0" => {}
-                b'*' | b'~' | b'>' | b'%' => {
-                    self.open.push(number()?.checked_mul(if *kind == b'%' { 2 } else { 1 }).filter(|it| *it > 0)?);
+                Header::Nil => self.keep(b"nil"),
+                Header::Bulk(len) | Header::Blob(len) => {
+                    self.string = Some(len.checked_add(END.len())?);
+                    return Some(false);
+                }
+                Header::Array(0) | Header::Aggregate(0) => {}
+                Header::Array(count) | Header::Aggregate(count) => {
+                    self.open.push(count);
                     return (self.open.len() <= DEPTH_MAX).then_some(false);
                 }
-                b'+' | b'-' | b':' | b',' | b'#' | b'(' => self.keep(rest),
-                b'_' => self.keep(b"nil"),
-                _ => return None,
             }
         }
         while let Some(left) = self.open.last_mut() {
@@ -290,11 +291,7 @@ fn login_of(command: &str, arguments: &[Vec<u8>]) -> Option<Vec<u8>> {
         "HELLO" => &arguments.windows(3).find(|it| it[0].eq_ignore_ascii_case(b"AUTH"))?[1..],
         _ => return None,
     };
-    let mut login = format!("*{}\r\n$4\r\nAUTH\r\n", credentials.len() + 1).into_bytes();
-    for word in credentials {
-        login.extend([format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat());
-    }
-    Some(login)
+    Some(resp::command(&[&[b"AUTH".to_vec()], credentials].concat()))
 }
 
 /// Returns the script that a command runs or loads, unless its text is too long to keep.

@@ -2,6 +2,7 @@
 
 use sha1::{Digest, Sha1};
 use sim::{DependencyFault, DependencyFaults};
+use wire::resp::{self, Header};
 
 pub(super) const REFUSALS: [DependencyFault; 3] =
     [DependencyFault::Loading, DependencyFault::ReadOnly, DependencyFault::OutOfMemory];
@@ -117,14 +118,10 @@ fn has(commands: &str, command: &str) -> bool {
 
 /// Takes an array of strings.
 fn next_command<'a>(bytes: &mut &'a [u8]) -> Option<Vec<&'a [u8]>> {
-    let number = |bytes: &mut &[u8], kind: u8| {
-        let line = bytes.split_off(..bytes.iter().position(|byte| *byte == b'\n')? + 1)?;
-        str::from_utf8(line.strip_prefix(&[kind])?).ok()?.trim_end().parse::<usize>().ok()
+    let Ok(Some((Header::Array(count), _))) = resp::take(bytes) else { return None };
+    let word = |_| match resp::take(bytes) {
+        Ok(Some((Header::Bulk(_), word))) => Some(word),
+        _ => None,
     };
-    let mut words = Vec::new();
-    for _ in 0..number(bytes, b'*')? {
-        let len = number(bytes, b'$')?;
-        words.push(&bytes.split_off(..len.checked_add(2)?)?[..len]);
-    }
-    Some(words)
+    (0..count).map(word).collect()
 }

@@ -1,6 +1,7 @@
 //! The bytes by which a dependency fails a request. Each decoder says at which segments the real server could send them.
 
 use sim::DependencyFault;
+use wire::postgres;
 
 use super::mysql_wire::{self, COM_QUERY};
 use super::resp_refusal::{self, REFUSALS};
@@ -52,7 +53,7 @@ impl InjectedBytes {
             DependencyFault::Truncation => {
                 forward(segment[..head_len(segment)?.midpoint(segment.len())].to_vec(), true)
             }
-            DependencyFault::Shutdown => reply(of_postgres(b'E', SHUTDOWN), true),
+            DependencyFault::Shutdown => reply(postgres::message(b'E', SHUTDOWN), true),
             DependencyFault::Deadlock => raised_by_postgres(DEADLOCK, segment),
             DependencyFault::Cancellation => raised_by_postgres(CANCELLATION, segment),
             DependencyFault::MysqlDeadlock => forward(of_mysql(MYSQL_DEADLOCK), false),
@@ -82,22 +83,18 @@ pub(super) fn head_len(bytes: &[u8]) -> Option<usize> {
 /// runs. It is closed before that, because the server skips all that follows an error.
 fn raised_by_postgres(sql: &[u8], segment: &[u8]) -> InjectedBytes {
     let (forward, muted) = match segment {
-        [b'Q', ..] | [b'P', _, _, _, _, 0, ..] => (of_postgres(b'Q', sql), Vec::new()),
+        [b'Q', ..] | [b'P', _, _, _, _, 0, ..] => (postgres::message(b'Q', sql), Vec::new()),
         _ => {
             let messages = [
-                of_postgres(b'P', &[STATEMENT, sql, &[0; 2]].concat()),
-                of_postgres(b'B', &[b"\0", STATEMENT, &[0; 6]].concat()),
-                of_postgres(b'C', &[b"S", STATEMENT].concat()),
-                of_postgres(b'E', &[0; 5]),
-                of_postgres(b'S', &[]),
+                postgres::message(b'P', &[STATEMENT, sql, &[0; 2]].concat()),
+                postgres::message(b'B', &[b"\0", STATEMENT, &[0; 6]].concat()),
+                postgres::message(b'C', &[b"S", STATEMENT].concat()),
+                postgres::message(b'E', &[0; 5]),
+                postgres::message(b'S', &[]),
             ];
             // These confirm the first three.
-            (messages.concat(), b"123".map(|kind| of_postgres(kind, &[])).concat())
+            (messages.concat(), b"123".map(|kind| postgres::message(kind, &[])).concat())
         }
     };
     InjectedBytes { forward, reply: Vec::new(), muted, ends: false }
-}
-
-fn of_postgres(kind: u8, body: &[u8]) -> Vec<u8> {
-    [&[kind][..], &(body.len() as u32 + 4).to_be_bytes(), body].concat()
 }

@@ -8,14 +8,12 @@ use fallible_iterator::FallibleIterator;
 use postgres_protocol::IsNull;
 use postgres_protocol::message::backend::{DataRowBody, Message};
 use postgres_protocol::message::frontend;
+use wire::postgres::{HEADER_LEN, body_len};
 
 use super::report::{Error, Report};
 use crate::failure::CLOSED;
 use crate::link::{Deadline, Link};
 use crate::{Failure, Server};
-
-/// A type and a length.
-const HEADER_BYTES: usize = 5;
 
 const EXPECTED: &str = "a message of PostgreSQL";
 
@@ -191,7 +189,8 @@ impl Session {
                 [kind, ..] if !types.contains(&kind) && !b"ENSA".contains(&kind) => {
                     return Err(link.garbage(link.unread(), EXPECTED));
                 }
-                [kind, a, b, c, d, ..] => break (kind, u32::from_be_bytes([a, b, c, d]) as usize),
+                // The library refuses a length that is too small.
+                [kind, a, b, c, d, ..] => break (kind, body_len([a, b, c, d]).unwrap_or(0)),
                 _ => link.fill()?,
             }
         };
@@ -200,7 +199,7 @@ impl Session {
             return Err(if kind == b'E' { plain_error(link)? } else { link.garbage(link.unread(), EXPECTED) });
         }
         // The library would reserve memory for any length, so it gets only whole messages.
-        let mut bytes = BytesMut::from(link.take(HEADER_BYTES.max(length.saturating_add(1)))?);
+        let mut bytes = BytesMut::from(link.take(length.saturating_add(HEADER_LEN))?);
         self.last = bytes[..bytes.len().min(KEPT_BYTES)].to_vec();
         self.tail = bytes[bytes.len().saturating_sub(POOLER_ERROR_BYTES_MAX)..].to_vec();
         Message::parse(&mut bytes).ok().flatten().ok_or_else(|| self.unexpected(EXPECTED))

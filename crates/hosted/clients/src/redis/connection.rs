@@ -1,8 +1,10 @@
 //! The login, and the three ways to send commands: a read, a write and a swap.
 
+use wire::resp;
+
 use super::Settings;
 use super::errors::{self, Setback};
-use super::resp::{self, Reply};
+use super::resp::Reply;
 use crate::Failure;
 use crate::failure::REPLICA;
 use crate::link::{Deadline, Link};
@@ -83,9 +85,7 @@ impl Connection {
 
     /// Returns the reply to a command without a key, even if it is an error.
     pub(super) fn ask(&mut self, command: &[&str]) -> Result<Reply, Failure> {
-        let mut bytes = Vec::new();
-        resp::encode(command, &mut bytes);
-        self.link.send(&bytes)?;
+        self.link.send(&resp::command(command))?;
         Reply::read(&mut self.link)
     }
 
@@ -134,10 +134,7 @@ impl Connection {
             return Ok(self.expect_ok(&reply).map(|()| false).map_err(Failure::before_sending)?);
         }
         // The `ASKING` before `MULTI` lasts for the whole transaction.
-        let mut bytes = Vec::new();
-        resp::encode(&["SET", key, to], &mut bytes);
-        resp::encode(&["EXEC"], &mut bytes);
-        self.link.send(&bytes)?;
+        self.link.send(&[resp::command(&["SET", key, to]), resp::command(&["EXEC"])].concat())?;
         match (Reply::read(&mut self.link)?, Reply::read(&mut self.link)?) {
             (Reply::Error(cause), Reply::Error(error)) if errors::code(&error) == "EXECABORT" => {
                 Err(Setback::of_error(self.link.server(), &cause).without_effect())
@@ -188,9 +185,9 @@ impl Connection {
         let mut bytes = Vec::new();
         for command in commands {
             if self.is_asking {
-                resp::encode(&["ASKING"], &mut bytes);
+                bytes.extend(resp::command(&["ASKING"]));
             }
-            resp::encode(command, &mut bytes);
+            bytes.extend(resp::command(command));
         }
         self.link.send(&bytes)
     }

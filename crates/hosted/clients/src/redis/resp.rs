@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use wire::resp::{END, Header};
+
 use crate::failure::{Failure, quoted};
 use crate::link::Link;
 
@@ -19,14 +21,6 @@ pub(super) enum Reply {
     Integer(i64),
     Array(Vec<Reply>),
     Nil,
-}
-
-/// Appends a command. Each word has its length before it, so it stays data.
-pub(super) fn encode(command: &[&str], bytes: &mut Vec<u8>) {
-    bytes.extend_from_slice(format!("*{}\r\n", command.len()).as_bytes());
-    for word in command {
-        bytes.extend_from_slice(format!("${}\r\n{word}\r\n", word.len()).as_bytes());
-    }
 }
 
 impl Reply {
@@ -52,23 +46,24 @@ impl Reply {
             return Err(link.garbage(link.unread(), EXPECTED));
         }
         let line = link.take_line()?.to_vec();
-        let number = str::from_utf8(&line[1..]).ok().and_then(|digits| digits.parse::<i64>().ok());
-        match (line[0], number, number.and_then(|number| usize::try_from(number).ok())) {
-            (b'+', ..) => Ok(Reply::Text(line[1..].to_vec())),
-            (b'-', ..) => Ok(Reply::Error(String::from_utf8_lossy(&line[1..]).into_owned())),
-            (b':', Some(number), _) => Ok(Reply::Integer(number)),
-            (b'$' | b'*', Some(-1), _) => Ok(Reply::Nil),
-            (b'$', _, Some(size)) => {
+        match Header::parse(&line) {
+            Ok(Header::Simple(text)) => Ok(Reply::Text(text.to_vec())),
+            Ok(Header::Error(text)) => Ok(Reply::Error(String::from_utf8_lossy(text).into_owned())),
+            Ok(Header::Integer(digits)) if let Ok(number) = String::from_utf8_lossy(digits).parse() => {
+                Ok(Reply::Integer(number))
+            }
+            Ok(Header::Nil) => Ok(Reply::Nil),
+            Ok(Header::Bulk(size)) => {
                 let bytes = link.take(size)?.to_vec();
-                match link.take(2)?.to_vec() {
-                    end if end == b"\r\n" => Ok(Reply::Text(bytes)),
+                match link.take(END.len())?.to_vec() {
+                    end if end == END => Ok(Reply::Text(bytes)),
                     end => Err(link.garbage(&end, "the end of a string")),
                 }
             }
-            (b'*', _, Some(count)) if depth == DEPTH_MAX || count > ELEMENTS_MAX - *elements => {
+            Ok(Header::Array(count)) if depth == DEPTH_MAX || count > ELEMENTS_MAX - *elements => {
                 Err(link.garbage(&line, &format!("at most {ELEMENTS_MAX} elements, in {DEPTH_MAX} levels")))
             }
-            (b'*', _, Some(count)) => {
+            Ok(Header::Array(count)) => {
                 *elements += count;
                 let items = (0..count).map(|_| Reply::read_nested(link, depth + 1, elements));
                 items.collect::<Result<_, _>>().map(Reply::Array)
