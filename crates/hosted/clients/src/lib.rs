@@ -16,6 +16,7 @@
 //! | `probe` | the protocol of an unknown port, for `squall init` |
 //! | `poller` | the default traffic of a Compose file |
 //! | `recording` | the replay of a HAR file |
+//! | `cookies` | the cookies of those two |
 //! | `url` | the value of `clients.url` |
 //! | `operation` | the operations of all models, and their results |
 //! | `bulk` | the large values and bulk transactions beside an operation |
@@ -28,6 +29,7 @@
 #![expect(missing_docs, reason = "only other crates of Squall use these names")]
 
 mod bulk;
+mod cookies;
 mod failure;
 pub mod http;
 mod link;

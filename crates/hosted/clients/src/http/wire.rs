@@ -97,7 +97,7 @@ impl Head {
         self.headers.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
-    pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+    fn all(&self, name: &str) -> impl Iterator<Item = &str> {
         self.headers.iter().filter(move |(other, _)| other == name).map(|(_, value)| value.as_str())
     }
 

@@ -1,9 +1,9 @@
 //! Gets a page as a browser on the host of Docker would: at its published address, after its redirects, and whole.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{Answer, REDIRECTS, Site, USUAL_HEADERS, status_with_hint};
+use crate::cookies::Cookies;
 use crate::failure::{Failure, quoted};
 use crate::http::location::Location;
 use crate::http::wire::{Head, Request};
@@ -36,7 +36,7 @@ fn follow<'a>(
     let (host, port) = first.addresses[0].clone();
     let (mut site, mut url) = (first, Location { host, port, target: path.to_owned() });
     // A server may redirect until it gets its cookie back.
-    let mut cookies = BTreeMap::new();
+    let mut cookies = Cookies::default();
     for _ in 0..=REDIRECTS_MAX {
         let (head, answer) = match request(site, &url, &cookies, deadline, body) {
             Err(failure) if site.server != first.server => {
@@ -47,8 +47,7 @@ fn follow<'a>(
         let Some(location) = head.header("location").filter(|_| REDIRECTS.contains(&head.status)) else {
             return Ok(answer);
         };
-        let pairs = head.all("set-cookie").filter_map(|cookie| cookie.split(';').next()?.split_once('='));
-        cookies.extend(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        cookies.hear(head.headers());
         // Nothing shows what a server outside of the project would answer, such as that of a login.
         let outside =
             Answer::Unfinished(head.status, format!("led to {}, outside of the project", quoted(location.as_bytes())));
@@ -69,12 +68,11 @@ fn follow<'a>(
 fn request(
     site: &Site,
     url: &Location,
-    cookies: &BTreeMap<String, String>,
+    cookies: &Cookies,
     deadline: Deadline,
     last_body: &mut Vec<u8>,
 ) -> Result<(Head, Answer), Failure> {
-    let (host, cookies) = (url.authority(), Vec::from_iter(cookies.iter().map(|(name, it)| format!("{name}={it}"))));
-    let cookies = cookies.join("; ");
+    let (host, cookies) = (url.authority(), cookies.header().unwrap_or_default());
     let headers = [("Host", &*host), ("Cookie", &cookies)].into_iter().chain(USUAL_HEADERS);
     let headers = headers.filter(|(_, value)| !value.is_empty());
     let headers = Vec::from_iter(headers.map(|(name, value)| (name.to_owned(), value.to_owned())));

@@ -1,6 +1,5 @@
 //! Sends the requests of a recording, and prints their results as TAP.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -10,6 +9,7 @@ use super::origin::is_guard;
 use super::place::searchable;
 use super::unsaved::{self, hidden_value};
 use super::{Piece, Recording, Source, Step, Template, Variable};
+use crate::cookies::Cookies;
 use crate::failure::{Failure, quoted};
 use crate::http::wire::{Head, Request};
 use crate::link::{Deadline, Link};
@@ -28,7 +28,7 @@ pub(super) struct Session<'a> {
     recording: &'a Recording,
     /// One for each variable.
     values: Vec<String>,
-    cookies: BTreeMap<String, String>,
+    cookies: Cookies,
     responses: Vec<String>,
 }
 
@@ -60,7 +60,7 @@ impl Recording {
 impl<'a> Session<'a> {
     pub(super) fn new(recording: &'a Recording) -> Session<'a> {
         let values = recording.variables.iter().map(|it| it.recorded.clone()).collect();
-        Session { recording, values, cookies: BTreeMap::new(), responses: Vec::new() }
+        Session { recording, values, cookies: Cookies::default(), responses: Vec::new() }
     }
 
     fn take(&mut self, step: &Step) -> Result<(), String> {
@@ -80,8 +80,7 @@ impl<'a> Session<'a> {
         self.follow_links(&step.target);
         let text = |template: &Template| self.text(template);
         let mut headers = Vec::from_iter(step.headers.iter().map(|(name, value)| (name.clone(), text(value))));
-        let cookies = Vec::from_iter(self.cookies.iter().map(|(name, value)| format!("{name}={value}")));
-        headers.extend((!cookies.is_empty()).then(|| ("cookie".to_owned(), cookies.join("; "))));
+        headers.extend(self.cookies.header().map(|cookies| ("cookie".to_owned(), cookies)));
         Filled { target: text(&step.target), headers, body: text(&step.body) }
     }
 
@@ -114,7 +113,7 @@ impl<'a> Session<'a> {
         headers: impl Iterator<Item = (&'h str, &'h str)> + Clone,
         body: &str,
     ) -> Result<(), String> {
-        headers.clone().filter(|(name, _)| *name == "set-cookie").for_each(|(_, line)| self.set_cookie(line));
+        self.cookies.hear(headers.clone());
         let text = searchable(headers, body);
         for (variable, value) in self.recording.variables.iter().zip(&mut self.values) {
             let Source::Response(position, place) = &variable.source else { continue };
@@ -131,14 +130,6 @@ impl<'a> Session<'a> {
         }
         self.responses.push(text);
         Ok(())
-    }
-
-    fn set_cookie(&mut self, line: &str) {
-        let (pair, attributes) = line.split_once(';').unwrap_or((line, ""));
-        let Some((name, value)) = pair.trim().split_once('=') else { return };
-        let is_removed =
-            ["max-age=0", "max-age=-", "1970"].iter().any(|it| attributes.to_ascii_lowercase().contains(it));
-        _ = if is_removed { self.cookies.remove(name) } else { self.cookies.insert(name.to_owned(), value.to_owned()) };
     }
 
     fn value(&self, position: usize) -> String {
