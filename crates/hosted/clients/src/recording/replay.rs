@@ -137,7 +137,7 @@ impl<'a> Session<'a> {
         let guard = || {
             let of_pages = |name| self.responses.iter().rev().find_map(|page| hidden_value(page, name));
             let of_cookies = || self.cookies.iter().find(|(name, _)| is_guard(name)).map(|(_, value)| decoded(value));
-            of_pages(&variable.name).or_else(|| of_pages("csrf-token")).map(str::to_owned).or_else(of_cookies)
+            of_pages(&variable.name).or_else(|| of_pages("csrf-token")).or_else(of_cookies)
         };
         (variable.source == Source::Guard).then(guard).flatten().unwrap_or_else(|| self.values[position].clone())
     }

@@ -1,6 +1,7 @@
 use serde_json::{Value, json};
 
 use super::replay::Session;
+use super::unsaved::hidden_value;
 use super::{HarError, Recording};
 
 /// Splits `FIRST LINE\nname: value\n\nBODY`.
@@ -169,6 +170,23 @@ fn token_against_csrf_needs_no_recorded_response() {
     assert_eq!(second("GET /", ["200", page], &form).unwrap(), "/a csrf_token=z9y8x7");
     let found = second("GET /", ["200", "200\nset-cookie: csrftoken=z9y8x7"], "POST /a\nX-CSRFToken: a1b2c3d4");
     assert_eq!(found.unwrap(), "/a z9y8x7 csrftoken=z9y8x7");
+}
+
+#[test]
+fn hidden_field_is_found_in_each_spelling_of_html() {
+    for (page, expected) in [
+        ("<meta content=\"a+b\" name=\"csrf\"/>", Some("a+b")),
+        ("<input name='csrf' value='a&#x2b;b'>", Some("a+b")),
+        ("<INPUT NAME=csrf\n\tVALUE=a+b>", Some("a+b")),
+        ("<input name=\"csrf\" title=\"<é>\"value=\"a+b\">", Some("a+b")),
+        ("<p data-name=\"csrf\" value=\"no\"><input name=\"csrf\" value=\"a+b\">", Some("a+b")),
+        ("<script>if (a<b) add('<input name=\"csrf\" value=\"a+b\">')</script>", Some("a+b")),
+        ("<input name=\"csrf_old\" value=\"no\">", None),
+        ("<input name=\"csrf\"><input value=\"no\">", None),
+        ("< csrf <input name=\"csrf\" value=\"cut", None),
+    ] {
+        assert_eq!(hidden_value(page, "csrf").as_deref(), expected, "{page}");
+    }
 }
 
 #[test]

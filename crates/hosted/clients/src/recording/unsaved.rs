@@ -1,13 +1,22 @@
 //! Finds a token whose page is not in the recording. Chromium saves no page that the user has left.
 
+use html5gum::{Token, Tokenizer};
+
 use super::fields::{DISTINCT_LEN, decoded, may_be_link};
 
 /// Returns the value of an `input` or a `meta` with this name.
-pub(super) fn hidden_value<'a>(page: &'a str, name: &str) -> Option<&'a str> {
-    let (before, after) = page.split_once(&format!("name=\"{name}\""))?;
-    let attributes = [before.rsplit('<').next()?, after.split('>').next()?];
-    let value = |text: &'a str| text.split_once(" value=\"").or_else(|| text.split_once(" content=\""));
-    attributes.into_iter().find_map(value)?.1.split('"').next()
+///
+/// Each tag is read by itself, because the page has lost its escapes, and a script may hold the markup of a form.
+pub(super) fn hidden_value(page: &str, name: &str) -> Option<String> {
+    let starts = page.match_indices('<').map(|(start, _)| start);
+    let mut starts = starts.filter(|start| page[start + 1..].split('<').next().is_some_and(|tag| tag.contains(name)));
+    starts.find_map(|start| {
+        let token = Tokenizer::new(&page[start..]).flatten().find(|token| !matches!(token, Token::Error(_)));
+        let Token::StartTag(tag) = token? else { return None };
+        let attribute = |key: &str| tag.attributes.get(key.as_bytes()).map(|value| String::from_utf8_lossy(value));
+        attribute("name").filter(|own| own == name)?;
+        attribute("value").or_else(|| attribute("content")).map(String::from)
+    })
 }
 
 /// A token in a URL.
