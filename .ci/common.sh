@@ -60,7 +60,7 @@ agree_on_any_jobs() {
 
 # Runs all scenarios with a program, and compares their digests with the record.
 has_recorded_digests() {
-    step "$@" fuzz --seeds 200 --base 7 --out "$out/cases" --json "$out/digests.json"
+    step "$@" fuzz '*' --seeds 200 --base 7 --out "$out/cases" --json "$out/digests.json"
     awk -F '"' '$1 == "      " && $2 == "name" { name = $4 } $2 == "digest" { print name, $4 }' "$out/digests.json" > "$out/digests.txt"
     diff .ci/digests.txt "$out/digests.txt" ||
         fail "digests have changed. If they must, name the change in CHANGELOG.md, and copy $out/digests.txt to .ci"

@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 38] = [
+const RULES: &[Rule] = &[
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -42,7 +42,7 @@ const RULES: [Rule; 38] = [
     // Only the tests of the node know the harness.
     Rule {
         name: "node",
-        inside: &["async", "campaign", "oracle", "scenarios", "sim", "store", "wal", "workspace-hack"],
+        inside: &["async", "campaign", "full-testbed", "oracle", "sim", "store", "wal", "workspace-hack"],
         outside: Anything,
     },
     // The example uses only published crates, as a user's project would.
@@ -58,8 +58,10 @@ const RULES: [Rule; 38] = [
     // Checkers work for any implementation, so they know no core.
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
     // All adapters share this crate, so it knows no core. The loggers are optional.
-    Rule { name: "hosting", inside: &["oracle", "sim"], outside: Only(&["log", "slog", "tracing-subscriber"]) },
-    Rule { name: "campaign", inside: &["oracle", "sim"], outside: Anything },
+    Rule { name: "adapters", inside: &["oracle", "sim"], outside: Only(&["log", "slog", "tracing-subscriber"]) },
+    Rule { name: "explain", inside: &["sim"], outside: Only(&["serde"]) },
+    Rule { name: "campaign", inside: &["explain", "oracle", "sim"], outside: Anything },
+    Rule { name: "wire", inside: &[], outside: Only(&[]) },
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
     Rule { name: "os", inside: &["intercept"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
     // It only reads files, and caches its results.
@@ -81,12 +83,13 @@ const RULES: [Rule; 38] = [
     // Built-in clients are ordinary programs. They know no engine, and no library that could repeat a request.
     Rule {
         name: "clients",
-        inside: &[],
+        inside: &["wire"],
         outside: Only(&[
             "base64",
             "bytes",
             "fallible-iterator",
             "getrandom",
+            "html5gum",
             "httparse",
             "memchr",
             "percent-encoding",
@@ -97,11 +100,11 @@ const RULES: [Rule; 38] = [
         ]),
     },
     // The decoders only read bytes. They share the names of faults with the engine.
-    Rule { name: "decoders", inside: &["sim"], outside: Only(&["httparse", "sha1"]) },
+    Rule { name: "decoders", inside: &["sim", "wire"], outside: Only(&["httparse", "sha1"]) },
     // The readers of stores make no I/O.
     Rule {
-        name: "stores",
-        inside: &["decoders"],
+        name: "databases",
+        inside: &["decoders", "wire"],
         outside: Only(&["postcard", "serde", "serde_json", "sha1", "thiserror"]),
     },
     // Only this crate and the tests of users know a runtime. It knows no file format, and only its examples use `async`.
@@ -113,12 +116,12 @@ const RULES: [Rule; 38] = [
     // The judges know no scenario file.
     Rule {
         name: "applications",
-        inside: &["campaign", "decoders", "os", "programs", "sim", "stores"],
+        inside: &["campaign", "decoders", "os", "programs", "sim", "databases"],
         outside: Only(&["parking_lot", "roxmltree", "serde_json", "shlex", "thiserror"]),
     },
     Rule {
         name: "scenario-file",
-        inside: &["applications", "campaign", "clients", "hosting", "oracle", "os", "programs", "sim"],
+        inside: &["applications", "campaign", "clients", "adapters", "oracle", "os", "programs", "sim"],
         outside: Only(&[
             "flate2",
             "humantime",
@@ -148,31 +151,63 @@ const RULES: [Rule; 38] = [
         outside: Anything,
     },
     // It only re-exports.
-    Rule { name: "squall", inside: &["campaign", "hosting", "oracle", "sim"], outside: Only(&[]) },
-    // The scenarios connect the cores with the engine. Snapshots of `kv` are JSON.
+    Rule { name: "squall", inside: &["campaign", "adapters", "oracle", "sim"], outside: Only(&[]) },
+    // The testbeds connect the cores with the engine. Snapshots of `kv` are JSON.
     Rule {
-        name: "scenarios",
-        inside: &[
-            "campaign", "election", "hosting", "oracle", "paxos", "raft", "ring", "sessions", "sim", "store", "wal",
-            "zab",
-        ],
+        name: "core-testbed",
+        inside: &["adapters", "campaign", "oracle", "raft", "ring", "sessions", "sim", "wal"],
         outside: Only(&["itoa", "postcard", "serde", "serde_json"]),
     },
     Rule {
+        name: "full-testbed",
+        inside: &["adapters", "campaign", "core-testbed", "election", "oracle", "paxos", "sim", "store", "wal", "zab"],
+        outside: Only(&["postcard", "serde"]),
+    },
+    Rule {
+        name: "xtask-core",
+        inside: &["campaign", "core-testbed", "workspace-hack-harness"],
+        outside: Only(&["mimalloc"]),
+    },
+    Rule {
         name: "xtask",
-        inside: &["campaign", "cargo-squall", "history", "ring", "scenarios", "sim", "tests", "workspace-hack-harness"],
+        inside: &[
+            "campaign",
+            "cargo-squall",
+            "explain",
+            "full-testbed",
+            "history",
+            "ring",
+            "sim",
+            "tests",
+            "workspace-hack-harness",
+        ],
         outside: Anything,
     },
     Rule {
         name: "tests",
-        inside: &["campaign", "effort", "hosting", "oracle", "raft", "ring", "scenarios", "sim", "wal"],
+        inside: &[
+            "adapters",
+            "campaign",
+            "core-testbed",
+            "desk",
+            "effort",
+            "explain",
+            "full-testbed",
+            "oracle",
+            "raft",
+            "ring",
+            "sim",
+            "wal",
+        ],
         outside: Anything,
     },
-    // After an edit of a core, the tests of the harness need no build, and those of the core need no simulated Linux.
-    Rule { name: "smoke", inside: &["async", "campaign", "cargo-squall", "oracle", "sim"], outside: Anything },
-    Rule { name: "systems", inside: &["campaign", "scenarios", "sim", "tests"], outside: Anything },
+    // After an edit of a core, the tests of the harness need no build.
+    Rule { name: "smoke", inside: &["campaign", "oracle", "sim"], outside: Anything },
+    Rule { name: "smoke-hosted", inside: &["async", "campaign", "cargo-squall", "oracle", "sim"], outside: Anything },
+    Rule { name: "systems", inside: &["campaign", "core-testbed", "desk", "explain", "sim"], outside: Anything },
+    Rule { name: "desk", inside: &[], outside: Only(&[]) },
     Rule { name: "workspace-hack", inside: &[], outside: Anything },
-    Rule { name: "workspace-hack-harness", inside: &["campaign", "hosting", "workspace-hack"], outside: Anything },
+    Rule { name: "workspace-hack-harness", inside: &["campaign", "adapters", "workspace-hack"], outside: Anything },
     Rule { name: "workspace-hack-hosted", inside: &["async", "workspace-hack-harness"], outside: Anything },
     Rule { name: "manual", inside: &[], outside: Only(&["shlex"]) },
     // The code of the manual uses only the public crates.
@@ -220,6 +255,17 @@ fn core_keeps_the_five_packages_of_its_design() {
 }
 
 #[test]
+fn two_main_commands_build_only_the_core() {
+    for selection in [&[][..], &["--package=xtask-core"]] {
+        let tree = cargo(&[&["tree", "--prefix=none"], selection].concat());
+        assert!(tree.contains("squall-raft ") && !tree.contains("crates/hosted"), "{tree}");
+        for system in ["paxos", "zab", "store"] {
+            assert!(!tree.contains(&format!("squall-{system} ")), "{tree}");
+        }
+    }
+}
+
+#[test]
 fn crates_with_third_party_systems_are_outside_of_the_workspace() {
     let manifests: Vec<String> = packages().iter().map(|package| text(&package["manifest_path"]).to_owned()).collect();
     assert!(manifests.iter().any(|manifest| manifest.ends_with("crates/sim/Cargo.toml")), "{manifests:?}");
@@ -255,7 +301,7 @@ fn campaign_without_its_feature_cli_has_no_command_line_dependencies() {
         assert!(brings(&with, package), "{package} is no dependency of the feature `cli`: {with}");
     }
     for logger in ["log", "slog", "tracing"] {
-        assert!(!brings(&with, logger), "only `hosting` has loggers: {with}");
+        assert!(!brings(&with, logger), "only `adapters` has loggers: {with}");
     }
 }
 
@@ -269,7 +315,9 @@ const FILE_MODULE: &str = "crates/systems/wal/src/files.rs";
 
 #[test]
 fn deterministic_crates_use_no_clock_file_thread_or_float() {
-    for name in ["raft", "paxos", "zab", "election", "ring", "sessions", "store", "wal", "sim", "oracle", "hosting"] {
+    let systems = ["election", "paxos", "sessions", "store", "wal", "zab"].map(|name| format!("systems/{name}"));
+    let harness = ["adapters", "explain", "oracle"].map(|name| format!("harness/{name}"));
+    for name in ["raft", "ring", "sim"].map(String::from).iter().chain(&systems).chain(&harness) {
         for source in sources(&format!("crates/{name}/src")) {
             let code = without_comments(&source.text);
             // The word alone also names the thread of a hosted program.
@@ -291,7 +339,7 @@ const OF_PROTOCOLS: [&str; 13] = [
 
 #[test]
 fn engine_code_names_no_protocol() {
-    for source in sources("crates/sim/src") {
+    for source in ["crates/sim/src", "crates/harness/explain/src"].into_iter().flat_map(sources) {
         let code = without_comments(without_tests(&source.text));
         let found = words(&code).flat_map(parts).find(|part| OF_PROTOCOLS.contains(&part.as_str()));
         assert_eq!(found, None, "{}", source.path.display());

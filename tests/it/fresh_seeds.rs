@@ -55,4 +55,6 @@ fn every_further_scenario_has_a_test_here() {
         ["paxos", "zab", "kv/paxos", "kv/zab", "store", "wal", "wal/rot"],
         "replay commands name the test"
     );
+    let is_taken_for_core = |name: &&str| name.starts_with("raft") || name.starts_with("ring");
+    assert!(!names.iter().any(is_taken_for_core), "`xtask-core` would leave it out of a glob");
 }

@@ -17,7 +17,7 @@ fn each_selection_of_packages_has_the_features_of_the_workspace() {
     let (all, members) = (builds(&["--workspace"]), builds(&["--workspace", "--depth=0"]));
     let names = members.iter().filter_map(|line| line.split_whitespace().next());
     let tests = names.map(|name| vec!["--package", name]);
-    let programs = ["xtask", "squall-node"].map(|name| vec!["--package", name, "--edges=no-dev"]);
+    let programs = ["xtask", "xtask-core", "squall-node"].map(|name| vec!["--package", name, "--edges=no-dev"]);
     let first_tier = Vec::new();
     let mut rebuilt = Vec::new();
     for selection in tests.chain(programs).chain([first_tier]) {
@@ -49,7 +49,7 @@ fn units(arguments: &str) -> BTreeSet<String> {
 #[test]
 fn main_commands_compile_only_units_of_the_workspace() {
     let all = units("test --workspace");
-    for arguments in ["test", "build -p xtask", "test -p squall-raft", "test -p systems"] {
+    for arguments in ["test", "build -p xtask-core", "build -p xtask", "test -p squall-raft", "test -p systems"] {
         assert_eq!(&units(arguments) - &all, BTreeSet::new(), "cargo {arguments}");
     }
 }

@@ -6,7 +6,7 @@
 //! | package | for a package whose tests build |
 //! |---|---|
 //! | `workspace-hack` | neither of the crates below |
-//! | `workspace-hack-harness` | `campaign` or `hosting` |
+//! | `workspace-hack-harness` | `campaign` or `adapters` |
 //! | `workspace-hack-hosted` | `async` |
 //!
 //! With a single package, the tests of a core would wait for the simulated Linux. A published crate has these packages only as

@@ -26,24 +26,25 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 17] = [
+pub const HARNESS: [&str; 18] = [
     "squall",
+    "squall-adapters",
     "squall-applications",
     "squall-async",
     "squall-binary",
     "squall-campaign",
     "squall-clients",
+    "squall-databases",
     "squall-decoders",
     "squall-explain",
     "squall-history",
-    "squall-adapters",
     "squall-intercept",
     "squall-oracle",
     "squall-os",
     "squall-programs",
     "squall-scenario-file",
     "squall-sim",
-    "squall-databases",
+    "squall-wire",
 ];
 
 /// Both passes of LLVM run on stable Rust. In a function without its attribute, that of ThreadSanitizer replaces only atomic operations.

@@ -13,10 +13,11 @@ use crate::tutorial::root;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `squall-async`, and the packages that it needs.
-const PACKAGES: [&str; 9] = [
+const PACKAGES: [&str; 10] = [
     "squall-async",
     "squall-campaign",
     "squall-decoders",
+    "squall-explain",
     "squall-intercept",
     "squall-oracle",
     "squall-os",

@@ -1,7 +1,8 @@
 //! Simulations that a command could miss, and pass without them.
 
-use super::place::{Project, counter, flawed_counter, package, profile};
+use super::place::{Project, counter, flawed_counter, package};
 use super::{assert_refused, hint};
+use crate::tutorial::cargo::PROFILE;
 
 #[test]
 fn ignored_test_behind_a_feature_and_a_helper_crate_is_found_and_replayed() {
@@ -13,7 +14,7 @@ fn ignored_test_behind_a_feature_and_a_helper_crate_is_found_and_replayed() {
     let project = Project::new(
         "hidden",
         &[
-            ("Cargo.toml", &format!("{members}{}", profile(&["hidden-app", "hidden-direct"]))),
+            ("Cargo.toml", &format!("{members}{PROFILE}")),
             ("kit/Cargo.toml", &package("hidden-kit", "[workspace]\n").replace("dev-dependencies", "dependencies")),
             ("kit/src/lib.rs", "pub use squall::*;"),
             ("app/Cargo.toml", app),

@@ -10,8 +10,9 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use self::place::{Project, counter, flawed_counter, package, profile, run};
+use self::place::{Project, counter, flawed_counter, package, run};
 use crate::schema::Schema;
+use crate::tutorial::cargo::PROFILE;
 use tests::program::{Block, Ended};
 
 #[test]
@@ -68,7 +69,7 @@ fn workspace_with_two_tests_prints_hints_that_work() {
         "workspace",
         &[
             (".cargo/config.toml", "[env]\nCOUNTER = \"set\"\n"),
-            ("Cargo.toml", &format!("{members}{}", profile(&["workspace-one", "workspace-two"]))),
+            ("Cargo.toml", &format!("{members}{PROFILE}")),
             ("plain/Cargo.toml", plain),
             ("plain/src/lib.rs", ""),
             ("one/Cargo.toml", &package("workspace-one", "")),
@@ -140,7 +141,7 @@ fn bundle_of_two_tests_runs_without_cargo() {
 
 #[test]
 fn only_failures_that_the_merge_base_lacks_count() {
-    let manifest = package("merge-base", &profile(&["merge-base"]));
+    let manifest = package("merge-base", PROFILE);
     let project = Project::new(
         "merge-base",
         &[
@@ -200,7 +201,7 @@ fn only_failures_that_the_merge_base_lacks_count() {
 fn bisection_finds_the_commit_with_the_bug() {
     let project = Project::with_test("bisection", &counter("counter"));
     project.init();
-    let manifest = package("bisection", &profile(&["bisection"]));
+    let manifest = package("bisection", PROFILE);
     let before = manifest.replace("squall = ", "# squall = ");
     let (safe, flawed) = (counter("counter"), flawed_counter("counter"));
     let commits = [

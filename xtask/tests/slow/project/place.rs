@@ -35,12 +35,6 @@ pub fn package(name: &str, manifest: &str) -> String {
     )
 }
 
-/// Returns the profile of the tutorials. These packages are not optimised, because tests compile them again and again.
-pub fn profile(packages: &[&str]) -> String {
-    let add = |profile, package| format!("{profile}{package}.opt-level = 0\n");
-    packages.iter().fold(format!("\n{PROFILE}"), add)
-}
-
 /// A project in a directory of its own.
 pub struct Project(pub Desk);
 
@@ -58,10 +52,7 @@ impl Project {
 
     /// Creates a project with one package and one test, `tests/counter.rs`.
     pub fn with_test(name: &str, test: &str) -> Project {
-        Project::new(
-            name,
-            &[("Cargo.toml", &package(name, &profile(&[name]))), ("src/lib.rs", ""), ("tests/counter.rs", test)],
-        )
+        Project::new(name, &[("Cargo.toml", &package(name, PROFILE)), ("src/lib.rs", ""), ("tests/counter.rs", test)])
     }
 
     /// Runs a line in a shell.

@@ -2,8 +2,9 @@
 
 use serde_json::Value;
 
-use super::place::{Project, counter, package, profile};
+use super::place::{Project, counter, package};
 use crate::schema::Schema;
+use crate::tutorial::cargo::PROFILE;
 use crate::tutorial::root;
 use tests::program::Block;
 
@@ -11,8 +12,7 @@ const THREADS: &str = include_str!("threads.rs");
 
 fn project(name: &str) -> Project {
     let hosted = root().join("crates/async");
-    let manifest =
-        format!("squall-async.path = \"{}\"\nparking_lot = \"0.12\"\n{}", hosted.display(), profile(&[name]));
+    let manifest = format!("squall-async.path = \"{}\"\nparking_lot = \"0.12\"\n{PROFILE}", hosted.display());
     let (manifest, counter) = (package(name, &manifest), counter("counter"));
     let files =
         [("Cargo.toml", &*manifest), ("src/lib.rs", ""), ("tests/threads.rs", THREADS), ("tests/counter.rs", &counter)];

@@ -19,11 +19,9 @@ use self::folder::Folder;
 use tests::program::Block;
 
 #[test]
-fn each_document_recommends_one_of_two_profiles() {
-    let profiles = [cargo::PROFILE, &cargo::profile_for_tokio()];
+fn each_document_recommends_the_same_profile() {
     for document in RUST_TUTORIALS {
-        let text = read(&root().join(document));
-        assert!(profiles.iter().any(|it| text.contains(it)), "{document} lacks one of these:\n{}", profiles.join("\n"));
+        assert!(read(&root().join(document)).contains(cargo::PROFILE), "{document} lacks:\n{}", cargo::PROFILE);
     }
 }
 
