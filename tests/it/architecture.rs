@@ -61,6 +61,7 @@ const RULES: &[Rule] = &[
     Rule { name: "adapters", inside: &["oracle", "sim"], outside: Only(&["log", "slog", "tracing-subscriber"]) },
     Rule { name: "explain", inside: &["sim"], outside: Only(&["serde"]) },
     Rule { name: "campaign", inside: &["explain", "oracle", "sim"], outside: Anything },
+    Rule { name: "sweep", inside: &["campaign", "sim"], outside: Only(&[]) },
     Rule { name: "wire", inside: &[], outside: Only(&[]) },
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
     Rule { name: "os", inside: &["intercept"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
@@ -110,7 +111,7 @@ const RULES: &[Rule] = &[
     // Only this crate and the tests of users know a runtime. It knows no file format, and only its examples use `async`.
     Rule {
         name: "programs",
-        inside: &["async", "binary", "campaign", "clients", "decoders", "oracle", "os", "sim"],
+        inside: &["async", "binary", "campaign", "clients", "decoders", "oracle", "os", "sim", "sweep"],
         outside: Only(&["postcard", "regex-lite", "serde", "serde_json", "thiserror", "tokio"]),
     },
     // The judges know no scenario file.
@@ -121,7 +122,7 @@ const RULES: &[Rule] = &[
     },
     Rule {
         name: "scenario-file",
-        inside: &["applications", "campaign", "clients", "adapters", "oracle", "os", "programs", "sim"],
+        inside: &["applications", "campaign", "clients", "adapters", "oracle", "os", "programs", "sim", "sweep"],
         outside: Only(&[
             "flate2",
             "humantime",

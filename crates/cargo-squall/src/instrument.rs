@@ -26,7 +26,7 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 18] = [
+pub const HARNESS: [&str; 19] = [
     "squall",
     "squall-adapters",
     "squall-applications",
@@ -44,6 +44,7 @@ pub const HARNESS: [&str; 18] = [
     "squall-programs",
     "squall-scenario-file",
     "squall-sim",
+    "squall-sweep",
     "squall-wire",
 ];
 

@@ -13,7 +13,7 @@ use crate::tutorial::root;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `squall-async`, and the packages that it needs.
-const PACKAGES: [&str; 10] = [
+const PACKAGES: [&str; 11] = [
     "squall-async",
     "squall-campaign",
     "squall-decoders",
@@ -23,6 +23,7 @@ const PACKAGES: [&str; 10] = [
     "squall-os",
     "squall-programs",
     "squall-sim",
+    "squall-sweep",
     "squall-wire",
 ];
 

@@ -90,7 +90,8 @@
 //! | `story` | the report of a failure |
 //! | `runner` | many seeds on several threads |
 //! | `report` | the merged results: failures, incidents, coverage, health, recovery times, behaviours |
-//! | `sweep` | the variants that strike the points of seeds |
+//! | `search` | the interface of a strategy that proposes further cases |
+//! | `points` | what such a search has tried |
 //! | `rows` | text for a terminal, with the tones of its first words |
 //! | `logs` | the lines that the processes of one run print |
 //! | `run` | one run: its case, its inputs, the errors of its servers, its failure, its flaky tests, and the shrinker |
@@ -126,6 +127,7 @@ mod halt;
 mod logs;
 mod memo;
 mod pipeline;
+mod points;
 mod promise;
 mod quantity;
 mod report;
@@ -133,9 +135,9 @@ mod rows;
 mod run;
 mod runner;
 mod scenario;
+pub mod search;
 mod secrets;
 mod story;
-mod sweep;
 mod template;
 mod triage;
 mod view;
@@ -155,6 +157,7 @@ pub use halt::Visit;
 pub use inert::inert;
 pub use logs::{plain, template as line_template};
 pub use memo::{Memo, SuiteMemo};
+pub use points::{SweptPoint, UntestedValues};
 pub use quantity::Span;
 pub use report::flaky::count_tests;
 pub use report::{
@@ -162,6 +165,7 @@ pub use report::{
     Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,
 };
 pub use rows::Rows;
+pub use run::boots;
 pub use run::command::{with_command, with_other_commands};
 pub use run::errors::{
     DependencyRequest, Doubt, ErrorLog, Excuse, HasHttpLoad, INCIDENT_FAILURE, IncidentKind, IncidentRules,
@@ -171,7 +175,6 @@ pub use run::errors::{
 pub use run::flaky::{
     CalmFailure, CalmTests, EndsAtResult, FailedTest, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews, TestTrail,
 };
-pub use run::test_choice::TestChoice;
 pub use run::{
     CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, RealFiles, RealInputs, RunError,
     SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, refuse_mistake,
@@ -188,5 +191,4 @@ pub use secrets::{
     note_recorded, note_test, note_variable, private_parts, random_parts, secrets_of_command, secrets_of_variable,
 };
 pub use story::Clues;
-pub use sweep::calm_case;
 pub use triage::{Acceptance, SweptFault};

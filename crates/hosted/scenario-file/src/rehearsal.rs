@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use applications::suite::Baselines;
-use campaign::{Scenario, calm_case};
+use campaign::Scenario;
 use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Seed};
+use sweep::calm_case;
 
 use super::file::ScenarioFile;
 use super::scenario;

@@ -25,7 +25,8 @@ impl RunContext {
         Arc::clone(self.values.get(&TypeId::of::<T>())?).downcast().ok()
     }
 
-    pub(crate) fn get_ref<T: Any>(&self) -> Option<&T> {
+    /// Returns the constant of this type, without a further owner.
+    pub fn get_ref<T: Any>(&self) -> Option<&T> {
         self.values.get(&TypeId::of::<T>())?.downcast_ref()
     }
 

@@ -8,9 +8,9 @@ use sim::{Case, Expansion, Outcome, Spec, free_knobs};
 use super::search::{PassedCase, Search, Tried, Verdict};
 use super::{CaseStatus, RUSTC, commit, judge};
 use crate::environment::wall::Stopwatch;
+use crate::run::boots::has_suite;
 use crate::run::failure::{fired, reached_labels};
 use crate::run::{Failure, Runs, StoredCase, knobs};
-use crate::sweep::has_suite;
 
 /// The result of a migration.
 pub(crate) enum Migration {

@@ -9,8 +9,8 @@ use serde::Deserialize;
 use super::history::History;
 use crate::corpus::format1;
 use crate::environment::file::{self, FileError};
+use crate::points::SweptPoint;
 use crate::secrets::restored_json;
-use crate::sweep::SweptPoint;
 
 /// The format number of new reports, and the newest readable one.
 pub(crate) const REPORT_FORMAT: u32 = 2;

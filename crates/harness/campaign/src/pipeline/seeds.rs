@@ -18,11 +18,10 @@ use crate::logs::plain;
 use crate::quantity::{Quantity, Span, in_words};
 use crate::report::{Report, Warning};
 use crate::run::Failure;
+use crate::run::boots::has_suite;
 use crate::run::errors::IncidentRules;
-use crate::run::flaky::CalmTests;
 use crate::runner::{Campaign, Control};
 use crate::scenario::{CoverageGoal, HealthCheck, Scenario};
-use crate::sweep::has_suite;
 use crate::triage::ALIKE_MAX;
 
 /// What the user has said about the sweep.
@@ -38,8 +37,7 @@ pub(crate) enum Sweeping {
 
 impl Sweeping {
     fn applies(self, scenario: &Scenario) -> bool {
-        match (Sweeps::of(scenario.spec()), self) {
-            _ if scenario.constant::<CalmTests>().is_some() => false,
+        match (scenario.search().usage(scenario.spec()), self) {
             (Sweeps::Never, _) | (_, Sweeping::Off) => false,
             (Sweeps::Always, _) | (_, Sweeping::On) | (Sweeps::WithinTime, Sweeping::ByDefault) => true,
             // Random faults seldom hit the few requests of a test.

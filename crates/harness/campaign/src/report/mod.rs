@@ -43,7 +43,7 @@ use self::swept::Swept;
 pub use self::warning::Warning;
 use crate::run::Failure;
 use crate::scenario::{HealthCheck, Scenario};
-use crate::sweep::{RunObservations, Variant};
+use crate::search::{Proposal, Survey};
 use crate::triage::Acceptance;
 
 /// The most passing seeds that a campaign runs twice.
@@ -200,9 +200,9 @@ pub(crate) struct Run {
     /// The other tests of `squall test` that have failed.
     pub(crate) further: Vec<Failure>,
     pub(crate) incidents: Incidents,
-    /// What it tells a sweep, and the variant that it is.
-    pub(crate) survey: Option<RunObservations>,
-    pub(crate) variant: Option<Variant>,
+    /// What it tells a search, and the proposal that it has run.
+    pub(crate) survey: Option<Survey>,
+    pub(crate) proposal: Option<Proposal>,
 }
 
 impl Report {
@@ -382,7 +382,7 @@ impl Report {
     pub(crate) fn take_variant(
         &mut self,
         Run { index, seed, outcome, failure, incidents, .. }: Run,
-        variant: &Variant,
+        variant: &Proposal,
     ) {
         self.incidents.merge(incidents);
         // A pair counts its own runs.
@@ -390,7 +390,7 @@ impl Report {
             self.swept.get_or_insert_default().take(&variant.case, &outcome, failure.as_ref());
         }
         if let End::Undecided(reason) = &outcome.end {
-            let reason = format!("{reason}, {}", variant.describe());
+            let reason = format!("{reason}, {}", variant.place);
             self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
         }
         if let Some(failure) = failure {

@@ -9,9 +9,9 @@ use sim::sweep::{PointClass, Strike, is_swept, struck_points};
 use sim::{Action, Case, End, Hex, Outcome};
 
 use super::Failed;
+use crate::points::{SweptPoint, UntestedValues};
 use crate::quantity::{counted, in_words};
 use crate::run::Failure;
-use crate::sweep::{SweptPoint, UntestedValues};
 
 /// The results of the variants of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

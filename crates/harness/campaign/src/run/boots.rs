@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use sim::knobs::SUITE_MS;
 use sim::{Case, Seed, Spec};
 
 use crate::environment::Base;
@@ -27,13 +28,23 @@ fn boot_of(index: u64) -> u64 {
 }
 
 /// Whether the seed at an index is the first one with its boot seed.
-pub(crate) fn boots(index: u64) -> bool {
+pub fn boots(index: u64) -> bool {
     boot_of(index) > index.isqrt()
 }
 
 /// Whether a sweep still has the recording of the seed at an index, when the seed at the `latest` one has begun.
-pub(crate) fn is_recorded(index: u64, latest: u64) -> bool {
+pub fn is_recorded(index: u64, latest: u64) -> bool {
     boot_of(index) + 1 >= latest.isqrt()
+}
+
+/// Returns the generation of the seed at an index. Two of them make a round of seeds with one boot.
+pub(crate) fn generation(index: u64) -> u64 {
+    (4 * u128::from(index) + 1).isqrt() as u64
+}
+
+/// Whether a project's own tests are the workload.
+pub fn has_suite(spec: &Spec) -> bool {
+    spec.knobs.iter().any(|knob| knob.name == SUITE_MS)
 }
 
 /// The snapshots of a campaign.
@@ -85,5 +96,11 @@ mod tests {
             boots.memo(index);
             assert!(boots.memos().len() as u64 <= KEPT, "{index}");
         }
+    }
+
+    #[test]
+    fn two_generations_make_a_round() {
+        let starts = (1..50).filter(|index| generation(*index) != generation(index - 1));
+        assert_eq!(Vec::from_iter(starts), [1, 2, 4, 6, 9, 12, 16, 20, 25, 30, 36, 42, 49]);
     }
 }

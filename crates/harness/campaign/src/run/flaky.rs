@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim::{Case, Delay, End, Expansion, Finding, Outcome, Seed};
+use sim::{Case, Delay, End, Finding, Outcome};
 
 use super::StoredCase;
-use super::test_choice::TestChoice;
 use crate::figure::Figures;
-use crate::scenario::Scenario;
 
 /// The signature of a test that has failed.
 pub const TEST_FAILED: &str = "sim::test_failed";
@@ -119,8 +117,6 @@ pub struct CalmTests {
     pub bound: String,
     /// A sentence about their tests, if the user has asked for only some.
     pub scope: Option<String>,
-    /// The tests of fresh seeds.
-    pub choice: TestChoice,
 }
 
 /// The failure of a test in the run without delays.
@@ -180,15 +176,6 @@ impl CalmTests {
     /// Whether a test has this failure without delays too.
     pub fn has_failure(&self, id: TestId, signature: &str) -> bool {
         self.failures.get(&id).is_some_and(|failure| failure.signature == signature)
-    }
-}
-
-impl Scenario {
-    /// Returns the case of a fresh seed.
-    pub(crate) fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
-        let mut case = self.spec().expand(seed, expansion);
-        self.constant::<CalmTests>().iter().for_each(|calm| calm.choice.apply(&mut case));
-        case
     }
 }
 

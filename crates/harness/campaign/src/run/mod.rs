@@ -1,6 +1,6 @@
 //! One run of one case, under the watchdog, and its result.
 
-pub(crate) mod boots;
+pub mod boots;
 pub(crate) mod branches;
 pub(crate) mod command;
 pub(crate) mod errors;
@@ -14,7 +14,6 @@ pub(crate) mod knobs;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
-pub(crate) mod test_choice;
 
 use std::any::Any;
 use std::io::{self, Write};

@@ -1,5 +1,7 @@
 //! Fresh seeds: each case is the expansion of its seed.
 
+use std::sync::Arc;
+
 use sim::Learned;
 use sim::sweep::PointLog;
 
@@ -14,7 +16,7 @@ impl Campaign {
         runs: Runs<'_>,
         index: u64,
         learned: &Learned,
-        log: Option<PointLog>,
+        log: Option<Arc<PointLog>>,
     ) -> Result<Run, RunError> {
         let mut case = runs.scenario.expand(self.seed(runs.scenario, index), &self.expansion);
         case.learned.extend(learned);

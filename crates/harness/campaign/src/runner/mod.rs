@@ -6,16 +6,16 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `fresh`, `sweep`, `dense` | one strategy each: the source of the case that runs at an index |
+//! | `fresh`, `proposed`, `dense` | one strategy each: the source of the case that runs at an index |
 //! | `queue` | the order of the runs |
 //! | `worker`, `witness` | the threads, and the check of the idle cores that help |
 //! | `shard` | the parts of a campaign, and their merge |
 
 mod dense;
 mod fresh;
+mod proposed;
 mod queue;
 mod shard;
-mod sweep;
 mod witness;
 mod worker;
 
@@ -36,13 +36,13 @@ use self::worker::Worker;
 use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
+use crate::points::SweptPoint;
 use crate::report::incidents::Incidents;
 use crate::report::{Failed, Report, Run};
 use crate::run::boots::{self, Boots};
-use crate::run::flaky::CalmTests;
-use crate::run::{Failure, RunError, Runs};
+use crate::run::{Failure, RunError, Runs, StoredCase};
 use crate::scenario::{HealthCheck, Scenario};
-use crate::sweep::{Focus, RunObservations, Sweep, SweptPoint};
+use crate::search::{Scope, Start, Survey};
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -87,8 +87,8 @@ pub(crate) struct Control<'a> {
     pub(crate) dense: Option<&'a Cues>,
     /// Whether variants strike the points of the seeds.
     pub(crate) sweeps: bool,
-    /// The fault to which that sweep is confined.
-    pub(crate) focus: Option<&'a Focus>,
+    /// The stored case to whose fault that sweep is confined.
+    pub(crate) focus: Option<&'a StoredCase>,
     /// The points of the last campaign.
     pub(crate) swept_before: &'a [SweptPoint],
     /// A campaign with one job also uses the idle ones.
@@ -163,16 +163,13 @@ impl Campaign {
         let Control { watchdog, is_enough, .. } = control;
         let ends = |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
         let Shard { first, of } = self.shard;
-        let sweep =
-            control.sweeps.then(|| Sweep::new(scenario, &self.expansion, (first, of), control.swept_before)).flatten();
-        let sweep = sweep.map(|sweep| match control.focus {
-            Some(focus) => sweep.into_focused(focus),
-            None if self.is_quick => sweep.into_quick(),
-            None => sweep,
-        });
-        let calm = sweep.as_ref().map(|sweep| self.calm_runs(scenario, sweep)).unwrap_or_default();
-        let (sweeps, ended) = (sweep.is_some(), Condvar::new());
-        let queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));
+        let scope = control.focus.map_or(if self.is_quick { Scope::Quick } else { Scope::Whole }, Scope::FaultOf);
+        let start =
+            Start { scenario, expansion: &self.expansion, shard: (first, of), previous: control.swept_before, scope };
+        let mut planner = control.sweeps.then(|| scenario.search().begin(start)).flatten();
+        let baselines = planner.as_mut().map(|planner| self.baselines(scenario, &mut **planner)).unwrap_or_default();
+        let (sweeps, ended) = (planner.is_some(), Condvar::new());
+        let queue = Mutex::new(Queue::new(self, planner, baselines, &ends, self.empty_report(scenario)));
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
         let boots = Boots::new(sweeps, scenario.constant());
@@ -219,8 +216,7 @@ impl Campaign {
     }
 
     pub(crate) fn seed(&self, scenario: &Scenario, index: u64) -> Seed {
-        let seed = boots::seed(self.base, scenario.spec(), index);
-        scenario.constant::<CalmTests>().map_or(seed, |calm| calm.choice.seed(index, seed))
+        scenario.search().seed(index, boots::seed(self.base, scenario.spec(), index))
     }
 
     /// Returns the case with the options of this campaign.
@@ -229,15 +225,14 @@ impl Campaign {
         case
     }
 
-    /// Runs a case that comes from the seed at an index. With a log, the run has a survey for the sweep.
+    /// Runs a case that comes from the seed at an index. With a log, the run has a survey for the search.
     pub(crate) fn run_case(
         &self,
         runs: Runs<'_>,
         case: Case,
         index: u64,
-        log: Option<PointLog>,
+        log: Option<Arc<PointLog>>,
     ) -> Result<Run, RunError> {
-        let log = log.map(Arc::new);
         let (outcome, errors) = match &log {
             Some(log) => runs.run_logging_points(&case, log)?,
             None => runs.run_with_errors(&case, RunOptions::default())?,
@@ -247,7 +242,12 @@ impl Campaign {
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome).map(|it| it.with_exit(&errors));
         let further = Failure::further(runs.scenario, &stored, &outcome, &errors.test_news);
-        let survey = log.map(|log| RunObservations::new(stored.case, &outcome, &log, errors.rhythms, errors.operation));
-        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, further, incidents, survey, variant: None })
+        let survey = log.map(|points| Survey {
+            case: stored.case,
+            points,
+            rhythms: errors.rhythms,
+            operation: errors.operation,
+        });
+        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, further, incidents, survey, proposal: None })
     }
 }

@@ -12,8 +12,8 @@ use sim::content_hash;
 
 use super::Campaign;
 use crate::report::{HarnessError, Report, Run, Undecided};
-use crate::run::Failure;
-use crate::sweep::{Sweep, Variant};
+use crate::run::{Failure, boots};
+use crate::search::{After, Observation, Planner, Progress, Proposal};
 
 /// The distance between the positions of two seeds. The variants lie between them.
 const STRIDE: u64 = 1 << 20;
@@ -31,9 +31,9 @@ pub(super) struct Queue<'a> {
     pub(super) started: u64,
     /// The runs that have started, and not ended.
     pub(super) running: usize,
-    sweep: Option<Sweep<'a>>,
+    planner: Option<Box<dyn Planner + 'a>>,
     /// The variants that wait for a thread, with their positions.
-    ready: VecDeque<(u64, Variant)>,
+    ready: VecDeque<(u64, Proposal)>,
     /// The positions of the last calm run, and of the last variant so far.
     last_calm: u64,
     last_variant: u64,
@@ -55,7 +55,8 @@ pub(super) struct Task {
     pub(super) position: u64,
     /// The index of its seed in the campaign.
     pub(super) index: u64,
-    pub(super) variant: Option<Variant>,
+    pub(super) proposal: Option<Proposal>,
+    pub(super) is_baseline: bool,
     pub(super) failed_at: Arc<AtomicU64>,
 }
 
@@ -71,17 +72,17 @@ pub(super) enum NoRun {
 impl<'a> Queue<'a> {
     pub(super) fn new(
         campaign: &'a Campaign,
-        sweep: Option<Sweep<'a>>,
-        calm: Vec<Variant>,
+        planner: Option<Box<dyn Planner + 'a>>,
+        calm: Vec<Proposal>,
         is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
         mut report: Report,
     ) -> Queue<'a> {
-        report.swept = sweep.as_ref().map(|_| Default::default());
+        report.swept = planner.as_ref().map(|_| Default::default());
         Queue {
             campaign,
             started: 0,
             running: 0,
-            sweep,
+            planner,
             last_calm: calm.len() as u64,
             last_variant: calm.len() as u64,
             folded: if calm.is_empty() { position_of(0) } else { CALM },
@@ -109,7 +110,13 @@ impl<'a> Queue<'a> {
         }
         self.started += u64::from(variant.is_none());
         self.running += 1;
-        Some(Task { position, index, variant, failed_at: Arc::clone(&self.failed_at) })
+        Some(Task {
+            position,
+            index,
+            proposal: variant,
+            is_baseline: position <= self.last_calm,
+            failed_at: Arc::clone(&self.failed_at),
+        })
     }
 
     /// Lets no further run start. The seeds that have overtaken a variant still count.
@@ -134,9 +141,10 @@ impl<'a> Queue<'a> {
     }
 
     pub(super) fn into_report(mut self) -> Report {
-        if let Some((swept, sweep)) = self.report.swept.as_mut().zip(self.sweep) {
-            swept.add_points(sweep.points());
-            swept.untested = sweep.untested;
+        if let Some((swept, planner)) = self.report.swept.as_mut().zip(self.planner) {
+            let (points, untested) = planner.tried();
+            swept.add_points(points.into_iter());
+            swept.untested = untested;
         }
         self.report
     }
@@ -167,9 +175,9 @@ impl<'a> Queue<'a> {
             if !self.is_closed {
                 self.plan_variants();
             }
-            if let Some((swept, sweep)) = self.report.swept.as_mut().zip(self.sweep.as_ref()) {
-                swept.first_round_progress = sweep.first_round_progress();
-                swept.lacks_writes = sweep.lacks_writes;
+            if let Some((swept, planner)) = self.report.swept.as_mut().zip(self.planner.as_ref()) {
+                Progress { first_round: swept.first_round_progress, lacks_writes: swept.lacks_writes } =
+                    planner.progress();
             }
             self.folded =
                 if self.folded < self.last_variant { self.folded + 1 } else { (self.folded | (STRIDE - 1)) + 1 };
@@ -177,31 +185,35 @@ impl<'a> Queue<'a> {
     }
 
     fn take(&mut self, mut run: Run) {
-        match (&mut self.sweep, run.survey.take(), run.variant.take()) {
-            (Some(sweep), Some(survey), Some(variant)) => {
-                let serious = run.incidents.all().iter().filter(|seen| seen.error.is_telling());
-                let incidents = Vec::from_iter(serious.map(|seen| (&seen.error, seen.plan_time)));
-                let failure = run.failure.as_ref().map(|failure| content_hash(&failure.key()));
-                sweep.take_variant(&variant, &run.outcome, survey, failure, &incidents);
-                return self.report.take_variant(run, &variant);
-            }
-            (Some(sweep), Some(survey), None) => sweep.take_seed(run.index, survey),
-            _ => {}
+        let proposal = run.proposal.take();
+        if let Some((planner, survey)) = self.planner.as_mut().zip(run.survey.take()) {
+            let serious = run.incidents.all().iter().filter(|seen| seen.error.is_telling());
+            planner.learn(Observation {
+                proposal: proposal.as_ref().map(|proposal| proposal.id),
+                index: run.index,
+                outcome: &run.outcome,
+                failure: run.failure.as_ref().map(|failure| content_hash(&failure.key())),
+                incidents: &Vec::from_iter(serious.map(|seen| (&seen.error, seen.plan_time))),
+                survey,
+            });
         }
-        self.report.take(run);
+        match proposal {
+            Some(proposal) => self.report.take_variant(run, &proposal),
+            None => self.report.take(run),
+        }
     }
 
     /// Plans the variants after the run that has just been merged, if that is the last calm run, or the last one of a generation or a batch.
     fn plan_variants(&mut self) {
-        if self.sweep.is_none() {
+        if self.planner.is_none() {
             return;
         }
-        let generation = |number| self.index(number).map(Sweep::generation);
+        let generation = |number| self.index(number).map(boots::generation);
         let (seeds, base) = (self.folded / STRIDE, self.campaign.base.seed(0));
         let ends_generation = self.folded.is_multiple_of(STRIDE) && generation(seeds - 1) != generation(seeds);
-        let variants = match &mut self.sweep {
-            Some(sweep) if self.folded == self.last_calm || ends_generation => sweep.plan(base),
-            Some(sweep) if self.folded == self.last_variant => sweep.plan_more(base),
+        let variants = match &mut self.planner {
+            Some(planner) if self.folded == self.last_calm || ends_generation => planner.propose(After::Seeds, base),
+            Some(planner) if self.folded == self.last_variant => planner.propose(After::Proposals, base),
             _ => return,
         };
         self.last_variant = self.folded + variants.len() as u64;

@@ -1,7 +1,7 @@
 //! The threads of a campaign: each takes the next task, runs it within its time, and hands in the result.
 
 use std::sync::atomic::Ordering;
-use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::{iter, thread};
 
 use sim::Time;
@@ -16,7 +16,7 @@ use crate::environment::{Abandoned, within};
 use crate::report::{HarnessError, Run, Undecided};
 use crate::run::boots::Boots;
 use crate::run::{RunError, Runs};
-use crate::sweep::Variant;
+use crate::search::Proposal;
 
 /// The idle cores that a campaign takes after one seed. A thread without a seed returns its core at once, so this also ends the loop.
 const HELPERS_PER_SEED: usize = 4;
@@ -64,21 +64,20 @@ impl<'b> Worker<'_, 'b> {
 
     /// Returns false if the campaign is over.
     fn run_next(&self, witness: Option<&OnceLock<Witness>>) -> bool {
-        let Some(Task { position, index, mut variant, failed_at }) = self.next() else { return false };
+        let Some(Task { position, index, mut proposal, is_baseline, failed_at }) = self.next() else { return false };
         let running = Running(self);
         let (scenario, time) = (self.runs.scenario, (self.control.seed_time)(self.started.elapsed()));
         // A slow system must leave its first seed some time, and a calm run without an end is no undecided seed.
-        let is_calm = variant.as_ref().is_some_and(Variant::is_calm);
-        let time = self.campaign.time.filter(|_| is_calm).map_or(time, |all| time.min(all / 2));
+        let time = self.campaign.time.filter(|_| is_baseline).map_or(time, |all| time.min(all / 2));
         let is_needless = move || position > failed_at.load(Ordering::Relaxed);
         let is_cancelled = is_needless.clone();
-        let run = within(move |age| age >= time || is_cancelled(), || self.run(index, variant.as_mut()));
-        if let (Some(witness), Ok(run), None) = (witness, &run, &variant) {
+        let run = within(move |age| age >= time || is_cancelled(), || self.run(index, proposal.as_mut()));
+        if let (Some(witness), Ok(run), None) = (witness, &run, &proposal) {
             witness.get_or_init(|| Witness::of(index, run));
         }
         let seed = || self.campaign.seed(scenario, index);
-        let with_place = |reason: String| match &variant {
-            Some(variant) => format!("{reason}, {}", variant.describe()),
+        let with_place = |reason: String| match &proposal {
+            Some(proposal) => format!("{reason}, {}", proposal.place),
             None if self.control.dense.is_some() => {
                 format!("{reason}, in its dense variant; the base {} repeats the campaign", self.campaign.base)
             }
@@ -89,13 +88,13 @@ impl<'b> Worker<'_, 'b> {
             Ok(Ok(run)) => {
                 let failures = run.failure.iter().chain(&run.further);
                 failures.filter(|failure| failure.accepted.is_none()).for_each(self.control.on_failure);
-                Ok(Run { variant, ..run })
+                Ok(Run { proposal, ..run })
             }
             Ok(Err(error)) => {
                 let (scenario, seed, reason) = (scenario.name().to_owned(), seed(), with_place(error.to_string()));
                 Err(NoRun::Error(HarnessError { scenario, seed, reason, is_mistake: error.is_mistake() }))
             }
-            Err(_) if is_calm => Err(NoRun::Cancelled),
+            Err(_) if is_baseline => Err(NoRun::Cancelled),
             Err(Abandoned { is_interrupted, reason }) => {
                 let undecided = Undecided { runs: 1, seed: seed(), index, reason: with_place(reason) };
                 (self.control.on_abandoned)(seed(), &undecided.reason);
@@ -116,15 +115,15 @@ impl<'b> Worker<'_, 'b> {
         true
     }
 
-    fn run(&self, index: u64, variant: Option<&mut Variant>) -> Result<Run, RunError> {
+    fn run(&self, index: u64, proposal: Option<&mut Proposal>) -> Result<Run, RunError> {
         let Worker { campaign, runs, boots, .. } = *self;
-        if let Some(variant) = variant {
-            return campaign.run_swept(runs, boots, variant);
+        if let Some(proposal) = proposal {
+            return campaign.run_proposed(runs, boots, proposal);
         }
         if let Some(cues) = self.control.dense {
             return campaign.run_dense_variant(runs, index, cues);
         }
-        let log = || self.sweeps.then(|| PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO));
+        let log = || self.sweeps.then(|| Arc::new(PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO)));
         let run = || campaign.run_fresh(runs, index, &sim::Learned::default(), log());
         if self.sweeps || runs.scenario.spec().has_boot_seeds() { boots.memo(index).run(run) } else { run() }
     }

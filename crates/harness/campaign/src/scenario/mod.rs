@@ -105,6 +105,12 @@ impl Scenario {
         self.context.get()
     }
 
+    /// Returns the same without a further owner.
+    #[doc(hidden)]
+    pub fn constant_ref<T: 'static>(&self) -> Option<&T> {
+        self.context.get_ref()
+    }
+
     #[cfg(feature = "cli")]
     pub(crate) fn notes(&self) -> Vec<String> {
         self.constant::<Notes>().map_or_else(Vec::new, |notes| notes.0.clone())

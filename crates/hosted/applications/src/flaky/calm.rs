@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use campaign::{CalmFailure, CalmTests, Scenario, TEST_FAILED, TestChoice, TestId, first_run};
+use campaign::search::with_search;
+use campaign::{CalmFailure, CalmTests, Scenario, TEST_FAILED, TestId, first_run};
 use programs::host::delays::short_time;
 use sim::{Expansion, Hex, Outcome};
 
+use super::choice::TestChoice;
 use super::command::TestRunner;
 use super::explanation::{self, quoted};
 use super::failures::{TestFailure, calm_failures};
@@ -91,8 +93,11 @@ impl Calm {
             {
                 return Err(CalmRunError { reason, output: quoted(&record.lines, true) });
             } else {
-                let tests = Arc::new(describe(&record, &outcome, runner, suspects, set_aside));
-                return Ok((scenario, Calm { record: Arc::new(record), tests, set_aside: names }));
+                let (tests, choice) = describe(&record, &outcome, runner, suspects, set_aside);
+                return Ok((
+                    with_search(scenario, choice),
+                    Calm { record: Arc::new(record), tests: Arc::new(tests), set_aside: names },
+                ));
             }
         }
     }
@@ -141,7 +146,7 @@ fn describe(
     runner: &TestRunner,
     suspects: &Suspects,
     set_aside: Vec<CalmFailure>,
-) -> CalmTests {
+) -> (CalmTests, TestChoice) {
     let failures = calm_failures(calm, outcome.time);
     calm.periods.iter().flatten().for_each(|name| campaign::note_test(name));
     // `pytest -x` says so.
@@ -157,15 +162,15 @@ fn describe(
     let set_aside = set_aside.into_iter().map(|it| (TestId::of_name(&it.name), it));
     let run = calm.ended.difference(&calm.skipped).copied();
     let choice = if runner.can_select(calm) { choice(calm, suspects) } else { TestChoice::default() };
-    CalmTests {
+    let tests = CalmTests {
         tests: run.chain([TestId::COMMAND]).chain(failures.iter().map(|it| it.id)).collect(),
         names_all: calm.names_passes && !calm.is_partial && !matches!(calm.ending, Some(Ending::Hung(_))),
         failures: failures.iter().map(|it| (it.id, of_calm(it))).chain(set_aside).collect(),
         command: runner.name.clone(),
         bound: format!("the delays of a test add up to at most {stall} (--max-stall){rare}"),
         scope: suspects.scope(&choice),
-        choice,
-    }
+    };
+    (tests, choice)
 }
 
 fn choice(calm: &TestRecord, suspects: &Suspects) -> TestChoice {

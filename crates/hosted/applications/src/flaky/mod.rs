@@ -19,6 +19,7 @@
 //! | `places` | those places, from the stacks of an executable or from the output of Python |
 
 mod calm;
+mod choice;
 mod command;
 mod explanation;
 mod failures;

@@ -1,6 +1,6 @@
 //! The tests that CI already suspects. A campaign runs only these, if there are any.
 
-use campaign::TestChoice;
+use super::choice::TestChoice;
 
 use crate::runners::{JunitError, failed_in_junit};
 

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
+use campaign::search::with_search;
 use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by, skip_test};
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
@@ -24,6 +25,7 @@ use sim::{
     AwaitedClients, BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness,
     LivenessProperty, Plans, Property, Script, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
+use sweep::SweepSearch;
 
 use super::eventually::Eventually;
 use super::start::StartupSettings;
@@ -545,7 +547,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let scenario =
             if scenario.spec().is_scripted { scenario.with_constant(Arc::new(layout.wording())) } else { scenario };
         let scenario = match starts.accept(scenario) {
-            Ok(scenario) => settled_by(scenario, malformed::settle),
+            Ok(scenario) => with_search(settled_by(scenario, malformed::settle), SweepSearch),
             // Not in a closure: the panic would report its location in place of the caller's.
             Err(mistake) => panic!("{mistake}"),
         };

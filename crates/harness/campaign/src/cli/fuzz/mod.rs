@@ -31,10 +31,10 @@ use crate::code_coverage::CodeCoverage;
 use crate::environment::{Base, date};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{Findings, Pipeline, Rules, Seeds, Sweeping, Unfit};
+use crate::run::boots::has_suite;
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::{Campaign, Shard};
 use crate::scenario::Scenario;
-use crate::sweep::has_suite;
 
 /// The default time limit.
 const DEFAULT_TIME: Duration = Duration::from_secs(30);

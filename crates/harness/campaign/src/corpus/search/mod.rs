@@ -165,7 +165,7 @@ impl<'a> Searcher<'a> {
 
     fn run(mut self, mut record: Record, campaign: Option<&Report>) -> Verdict {
         let PassedCase { runs, stored, outcome, .. } = self.case;
-        let Plan { variations, new_runs } = Plan::of(runs.scenario.spec(), stored, outcome.events);
+        let Plan { variations, new_runs } = Plan::of(runs.scenario, stored, outcome.events);
         self.tried = Tried::after(record.variations, stored);
         let verdict = self.run_variations(variations).or_else(|| {
             let new_runs = new_runs.filter(|_| !self.tried.is_cut_short)?;

@@ -3,7 +3,7 @@
 //! These limits are counts, so a search has the same result on each machine that is fast enough to reach them.
 
 use sim::sweep::{Sweeps, is_variant};
-use sim::{Expansion, FaultKind, Spec, is_hosted};
+use sim::{Expansion, FaultKind, is_hosted};
 
 use crate::environment::DEFAULT_SEEDS;
 use crate::report::Report;
@@ -11,7 +11,7 @@ use crate::run::StoredCase;
 use crate::run::flaky::TestId;
 use crate::runner::{Campaign, Control};
 use crate::scenario::Scenario;
-use crate::sweep::Focus;
+use crate::search::RepeatedFault;
 
 /// 500 variations find a race that shows in 1 of 100 runs with a probability of 99 %.
 const HOSTED: Effort = Effort { variations_max: 500, events: 100_000 };
@@ -41,24 +41,25 @@ pub(super) enum NewRuns {
     /// Fresh seeds with only the kinds of fault that the case has.
     Seeds { kinds: Vec<FaultKind>, count: u64, events: u64, sweeps: bool },
     /// The targeted fault of the case, at each point of its request.
-    Targeted(Focus),
+    Targeted(RepeatedFault, Box<StoredCase>),
 }
 
 impl Plan {
     /// `events` is the length of the case's own run.
-    pub(super) fn of(spec: &Spec, stored: &StoredCase, events: u64) -> Plan {
+    pub(super) fn of(scenario: &Scenario, stored: &StoredCase, events: u64) -> Plan {
+        let (spec, search) = (scenario.spec(), scenario.search());
         let (case, effort) = (&stored.case, if is_hosted(spec) { HOSTED } else { STATE_MACHINE });
         let variations = (effort.events / events.max(1)).clamp(RUNS_MIN, effort.variations_max);
-        let sweeps = is_variant(case) && Sweeps::of(spec) != Sweeps::Never;
+        let sweeps = is_variant(case) && search.usage(spec) != Sweeps::Never;
         let count = if spec.has_executables { SEEDS_OF_EXECUTABLES } else { DEFAULT_SEEDS };
         let seeds = NewRuns::Seeds { kinds: case.fault_kinds(), count, events: effort.events, sweeps };
-        match Focus::of(spec, stored) {
+        match search.fault_of(spec, stored) {
             // The run of the case has already tried each way to overlap its two requests.
             _ if case.mode.overlap.is_some() => Plan { variations: 0, new_runs: None },
             // Each variation draws new delays in the test, as a fresh seed would.
             _ if TestId::of_case(case).is_some() => Plan { variations, new_runs: None },
             // The timing does not matter to a single fault at a request. Only its place does.
-            Some(focus) => Plan { variations: 0, new_runs: Some(NewRuns::Targeted(focus)) },
+            Some(fault) => Plan { variations: 0, new_runs: Some(NewRuns::Targeted(fault, stored.clone().into())) },
             None if case.mode.examination.is_some() => Plan { variations: 0, new_runs: Some(seeds) },
             None => Plan { variations, new_runs: Some(seeds) },
         }
@@ -76,8 +77,8 @@ impl NewRuns {
                 campaign.run_with(scenario, Control { sweeps: *sweeps, is_enough: &is_enough, ..control })
             }
             // A sweep has its first round before its first seed.
-            NewRuns::Targeted(focus) => Campaign { seeds: Some(1), ..campaign }
-                .run_with(scenario, Control { sweeps: true, focus: Some(focus), ..control }),
+            NewRuns::Targeted(_, stored) => Campaign { seeds: Some(1), ..campaign }
+                .run_with(scenario, Control { sweeps: true, focus: Some(stored), ..control }),
         }
     }
 
@@ -89,9 +90,9 @@ impl NewRuns {
             NewRuns::Seeds { count, events, .. } => {
                 report.seeds >= if report.events >= *events { RUNS_MIN } else { *count }
             }
-            NewRuns::Targeted(focus) => report.swept.as_ref().is_some_and(|swept| {
+            NewRuns::Targeted(fault, _) => report.swept.as_ref().is_some_and(|swept| {
                 let (done, all) = swept.first_round_progress;
-                focus.is_brief && done >= all && swept.actions.contains(&focus.action)
+                fault.is_of_first_round && done >= all && swept.actions.contains(&fault.action)
             }),
         }
     }
@@ -100,8 +101,8 @@ impl NewRuns {
     pub(super) fn faults(&self, request: Option<&str>) -> String {
         match (self, request) {
             (NewRuns::Seeds { .. }, _) => "the same kinds of fault".to_owned(),
-            (NewRuns::Targeted(_), Some(request)) => format!("the same fault in `{request}`"),
-            (NewRuns::Targeted(_), None) => "the same fault at other points".to_owned(),
+            (NewRuns::Targeted(..), Some(request)) => format!("the same fault in `{request}`"),
+            (NewRuns::Targeted(..), None) => "the same fault at other points".to_owned(),
         }
     }
 }

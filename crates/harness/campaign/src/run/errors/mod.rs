@@ -401,7 +401,7 @@ impl ServerError {
     }
 
     /// The incidents with one value share their limits in a campaign. A library that repeats twenty writes must hide no crash.
-    pub(crate) fn quota(&self) -> Option<IncidentKind> {
+    pub fn quota(&self) -> Option<IncidentKind> {
         self.incident.filter(|kind| kind.is_of_operation())
     }
 

@@ -69,7 +69,7 @@ pub struct PairTally(BTreeMap<[LoadRequest; 2], PairReport>);
 
 impl PairToOverlap {
     /// Whether it is one request twice, or a pair whose turn has already come.
-    pub(crate) fn is_urgent(&self) -> bool {
+    pub fn is_urgent(&self) -> bool {
         self.requests[0] == self.requests[1] || self.copy.is_some()
     }
 }
@@ -91,7 +91,7 @@ impl PairTally {
     }
 
     /// Returns the number of runs in which a request was held.
-    pub(crate) fn moments(&self) -> u64 {
+    pub fn moments(&self) -> u64 {
         self.0.values().map(|it| u64::from(it.moments)).sum()
     }
 

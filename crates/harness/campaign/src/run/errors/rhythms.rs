@@ -75,7 +75,7 @@ impl RequestTimings {
     }
 
     /// Returns the requests that have come regularly until the end of the run, each with its longest gap.
-    pub(crate) fn regular(&self) -> impl Iterator<Item = (RequestId, Duration)> {
+    pub fn regular(&self) -> impl Iterator<Item = (RequestId, Duration)> {
         let end = self.end;
         self.all.iter().filter_map(move |(id, rhythm)| {
             let gap = rhythm.gap_max.max(end - rhythm.last);
@@ -83,12 +83,13 @@ impl RequestTimings {
         })
     }
 
-    pub(crate) fn last(&self, id: RequestId) -> Time {
+    /// Returns the time at which a node has last made a request.
+    pub fn last(&self, id: RequestId) -> Time {
         self.all.get(&id).map_or(Time::ZERO, |rhythm| rhythm.last)
     }
 
     /// Whether a request with such a gap has had the time to come late, and has not.
-    pub(crate) fn lacks(&self, id: RequestId, gap: Duration) -> bool {
+    pub fn lacks(&self, id: RequestId, gap: Duration) -> bool {
         gap < self.late_time() && self.all.get(&id).is_none_or(|rhythm| rhythm.late == 0)
     }
 

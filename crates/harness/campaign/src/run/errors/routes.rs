@@ -94,7 +94,7 @@ pub(crate) struct RouteCell {
 
 impl RouteTally {
     /// Returns the route of one run.
-    pub(crate) fn route(&self) -> Option<&Route> {
+    pub fn route(&self) -> Option<&Route> {
         self.0.keys().next().map(|(route, _)| route)
     }
 

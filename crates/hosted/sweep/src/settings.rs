@@ -1,18 +1,10 @@
 //! The knobs with a few values, such as the options of a library. A short campaign has few boots, so chance would miss some values.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use serde::{Deserialize, Serialize};
+use campaign::UntestedValues;
 use sim::labels::is_reserved;
 use sim::{Case, Expansion, Knob, Spec};
 
-use crate::quantity::in_words;
-
 const VALUES_MAX: u64 = 4;
-
-/// The values of such knobs that no run with a fault has had.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct UntestedValues(BTreeMap<String, BTreeSet<u64>>);
 
 /// Returns each such knob, with the number of its values.
 fn small_knobs(spec: &Spec) -> impl Iterator<Item = (&Knob, u64)> {
@@ -42,43 +34,15 @@ pub(super) fn covering(spec: &Spec, expansion: &Expansion, first: &Case) -> Vec<
     all
 }
 
-impl UntestedValues {
-    pub(super) fn all(spec: &Spec) -> UntestedValues {
-        UntestedValues(small_knobs(spec).map(|(knob, _)| (knob.name.clone(), knob.values.clone().collect())).collect())
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Takes the knobs of a run with a fault.
-    pub(super) fn remove(&mut self, knobs: &BTreeMap<String, u64>) {
-        self.retain(|name, value| knobs.get(name) != Some(&value));
-    }
-
-    /// Keeps those that another shard has not tested either.
-    pub(crate) fn intersect(&mut self, other: &UntestedValues) {
-        self.retain(|name, value| other.0.get(name).is_some_and(|values| values.contains(&value)));
-    }
-
-    fn retain(&mut self, is_kept: impl Fn(&str, u64) -> bool) {
-        self.0.retain(|name, values| {
-            values.retain(|value| is_kept(name, *value));
-            !values.is_empty()
-        });
-    }
-
-    /// For example `check = 1 and workers = 2 or 3`.
-    pub(crate) fn words(&self) -> String {
-        let of_knob = |(name, values): (&String, &BTreeSet<u64>)| {
-            format!("{name} = {}", Vec::from_iter(values.iter().map(u64::to_string)).join(" or "))
-        };
-        in_words(&Vec::from_iter(self.0.iter().map(of_knob)))
-    }
+/// Returns all values of these knobs.
+pub(super) fn untested(spec: &Spec) -> UntestedValues {
+    UntestedValues(small_knobs(spec).map(|(knob, _)| (knob.name.clone(), knob.values.clone().collect())).collect())
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use sim::{Hex, Scale};
 
     use super::*;

@@ -3,9 +3,12 @@
 //! It works in batches. Each one follows from all runs before it, and from counts of their work. So neither the clock nor the number of
 //! jobs changes it.
 //!
+//! # Map
+//!
 //! | module | holds |
 //! |---|---|
 //! | here | what the sweep knows |
+//! | `search` | its interface to a campaign |
 //! | `choice` | the choice of the next variants |
 //! | `suite` | the faults that the calm run of a suite offers |
 //! | `order` | the order of the cheap ones |
@@ -29,6 +32,7 @@ mod overlaps;
 mod periodic;
 mod quick;
 mod schedule;
+mod search;
 mod settings;
 mod suite;
 mod suspicions;
@@ -37,8 +41,8 @@ mod variant;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-use sim::knobs::SUITE_MS;
+use campaign::boots::has_suite;
+use campaign::{SweptPoint, UntestedValues};
 use sim::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
 use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix};
 
@@ -48,14 +52,14 @@ use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
 use self::overlaps::Overlaps;
 use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
-pub(crate) use self::settings::UntestedValues;
+pub use self::search::SweepSearch;
 use self::suspicions::Suspicions;
 pub use self::variant::calm_case;
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
-use crate::run::boots;
-use crate::run::errors::{HasHttpLoad, IncidentKind, ServerError};
-use crate::scenario::Scenario;
+use campaign::Scenario;
+use campaign::boots;
+use campaign::{HasHttpLoad, IncidentKind, ServerError};
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.
 const PLACES_OF_SEEDS: usize = 2;
@@ -76,7 +80,7 @@ pub(crate) struct Sweep<'a> {
     /// Whether it ends after its [quick] round.
     is_quick: bool,
     /// The only fault of that round, if it looks for the failure of a stored case.
-    focus: Option<&'a Focus>,
+    focus: Option<Focus>,
     /// Whether the scenario allows faults, but the quick round has found no write to disturb in any shard.
     pub(crate) lacks_writes: bool,
     /// The number of its shard, from 0 on, and that of all.
@@ -164,50 +168,10 @@ struct PointOccurrence {
     setting: Option<u8>,
 }
 
-/// A point in a report.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct SweptPoint {
-    pub(crate) class: PointClass,
-    pub(crate) point: String,
-    /// The number of its occurrences.
-    pub(crate) seen: u64,
-    /// Whether it stands for several requests that Squall cannot tell apart.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) ambiguous: bool,
-    /// How often each possible fault has struck it.
-    pub(crate) faults: BTreeMap<String, u64>,
-    /// The same for all campaigns before this one, without the faults that never have.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) earlier: BTreeMap<String, u64>,
-    /// The faults that the first round of some setting of the knobs still lacks.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) unfinished: BTreeSet<String>,
-}
-
-/// Whether a project's own tests are the workload.
-pub(crate) fn has_suite(spec: &Spec) -> bool {
-    spec.knobs.iter().any(|knob| knob.name == SUITE_MS)
-}
-
 impl PointOccurrence {
     /// Whether the operation of a variant at it can be compared with the same one without the fault.
     fn is_judged(&self, spec: &Spec) -> bool {
         self.at.is_between_services() && self.base.is_calm_run_of_file(spec)
-    }
-}
-
-impl SweptPoint {
-    /// Whether a fault has struck it, in each setting that needs that.
-    pub(crate) fn has_had(&self, fault: &str) -> bool {
-        self.faults[fault] > 0 && !self.unfinished.contains(fault)
-    }
-
-    /// Returns the strikes of a fault in this campaign and in the earlier ones.
-    fn all_strikes(&self, fault: &str) -> u64 {
-        [&self.faults, &self.earlier]
-            .into_iter()
-            .filter_map(|counts| counts.get(fault))
-            .fold(0, |sum, it| it.saturating_add(sum))
     }
 }
 
@@ -220,7 +184,7 @@ impl<'a> Sweep<'a> {
         previous: &'a [SweptPoint],
     ) -> Option<Sweep<'a>> {
         let (spec, strikes) = (scenario.spec(), Strike::all(scenario.spec(), expansion));
-        let overlaps = scenario.constant::<HasHttpLoad>().map(|_| Overlaps::new(!strikes.is_empty()));
+        let overlaps = scenario.constant_ref::<HasHttpLoad>().map(|_| Overlaps::new(!strikes.is_empty()));
         if strikes.is_empty() && overlaps.is_none() {
             return None;
         }
@@ -250,7 +214,7 @@ impl<'a> Sweep<'a> {
             suspicions: Suspicions::default(),
             overlaps,
             schedule: SuiteSchedule::default(),
-            untested: UntestedValues::all(spec),
+            untested: settings::untested(spec),
             turns: BTreeMap::new(),
             seeds: 0,
             runs: 0,
@@ -274,11 +238,6 @@ impl<'a> Sweep<'a> {
     /// Returns how many variants of a suite's first round have run, and their whole number.
     pub(crate) fn first_round_progress(&self) -> (usize, usize) {
         if self.is_quick { self.quick_progress() } else { self.schedule.progress() }
-    }
-
-    /// Returns the generation of the seed at an index. Two of them make a [round](crate::run::boots) of seeds with one boot.
-    pub(crate) fn generation(index: u64) -> u64 {
-        (4 * u128::from(index) + 1).isqrt() as u64
     }
 
     /// Takes the next fresh seed.
@@ -503,16 +462,5 @@ impl<'a> Sweep<'a> {
             let unfinished = tries().filter(|(_, tries)| !tries.lacking.is_empty()).map(|(name, _)| name).collect();
             SweptPoint { class: kind.class(), point: key.clone(), seen, ambiguous, faults, earlier, unfinished }
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn two_generations_make_a_round() {
-        let starts = (1..50).filter(|index| Sweep::generation(*index) != Sweep::generation(index - 1));
-        assert_eq!(Vec::from_iter(starts), [1, 2, 4, 6, 9, 12, 16, 20, 25, 30, 36, 42, 49]);
     }
 }

@@ -12,7 +12,7 @@ use super::order::{Sender, order};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 use super::{AMBIGUOUS_TRIES, Sweep, has_suite};
-use crate::run::StoredCase;
+use campaign::StoredCase;
 
 /// The targeted fault of a stored case.
 pub(crate) struct Focus {
@@ -45,8 +45,8 @@ impl Focus {
     }
 }
 
-impl<'a> Sweep<'a> {
-    pub(crate) fn into_focused(self, focus: &'a Focus) -> Self {
+impl Sweep<'_> {
+    pub(crate) fn into_focused(self, focus: Focus) -> Self {
         Sweep { focus: Some(focus), overlaps: None, ..self.into_quick() }
     }
 

@@ -12,7 +12,7 @@ use super::quick::QUICK_BATCH;
 use super::suspicions::LEAK_SHARE;
 use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
-use crate::run::boots;
+use campaign::boots;
 
 /// The variants that are planned at once. The first results correct the estimates soon, and later batches keep many jobs busy.
 const BATCH_MIN: u64 = 8;
@@ -55,7 +55,7 @@ impl Sweep<'_> {
     pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
         // An abandoned seed does not count, and must not begin the round again.
         if self.has_suite && self.seeds == 0 && self.schedule.progress() == (0, 0) {
-            self.schedule = match self.focus {
+            self.schedule = match &self.focus {
                 Some(focus) => self.focused_schedule(focus, base),
                 None if self.is_quick => self.quick_schedule(),
                 None => self.schedule_of_suite(base),
@@ -75,7 +75,7 @@ impl Sweep<'_> {
     }
 
     fn with_examinations_and_pairs(&mut self, faults: Vec<Variant>, leaks: usize) -> Vec<Variant> {
-        let mut runs = match self.focus {
+        let mut runs = match &self.focus {
             Some(focus) => self.suspicions.next_runs(if focus.seeks_leak { usize::MAX } else { 0 }),
             None if self.is_quick => self.suspicions.first_runs(),
             None => self.suspicions.next_runs(leaks),
@@ -90,7 +90,7 @@ impl Sweep<'_> {
         let mut batch = VariantBatch { base, planned: Vec::new() };
         if self.is_quick {
             for aim in self.schedule.next_of_first_round(QUICK_BATCH) {
-                self.add_unlimited(aim, self.focus.map_or(Sequel::None, |focus| focus.sequel), &mut batch);
+                self.add_unlimited(aim, self.focus.as_ref().map_or(Sequel::None, |focus| focus.sequel), &mut batch);
             }
             return batch.planned;
         }

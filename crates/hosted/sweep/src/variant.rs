@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use campaign::search::{Proposal, Survey};
 use sim::knobs::{PREEMPTION_PPM, SUITE_MS};
 use sim::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
-use sim::{
-    CHOICE_PREFIX, Case, End, Expansion, Hex, Outcome, PlanStyle, RequestId, Seed, Spec, Time, content_hash, mix,
-};
+use sim::{CHOICE_PREFIX, Case, Expansion, Hex, Outcome, PlanStyle, RequestId, Seed, Spec, Time, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
 use super::settings;
-use crate::run::errors::{OperationNews, RequestTimings, without_faults};
+use campaign::{OperationNews, RequestTimings, without_faults};
 
 /// The usual length of a variant after its point.
 const TAIL_MS: u64 = 6_000;
@@ -99,11 +98,8 @@ pub(crate) struct RunObservations {
 
 impl RunObservations {
     pub(crate) fn new(
-        case: Case,
+        Survey { case, points: log, mut rhythms, operation }: Survey,
         outcome: &Outcome,
-        log: &PointLog,
-        mut rhythms: RequestTimings,
-        operation: OperationNews,
     ) -> RunObservations {
         rhythms.end = outcome.time;
         let tested = outcome.faults.values().any(|count| count.fired > 0).then(|| case.knobs.clone());
@@ -145,6 +141,32 @@ pub fn calm_case(spec: &Spec, expansion: &Expansion, first: Seed) -> Option<Case
 }
 
 impl Variant {
+    /// Returns what a campaign needs to run it.
+    pub(crate) fn proposal(&self, id: u64) -> Proposal {
+        let of_case = |case: &Case, item: Option<usize>| Proposal {
+            id,
+            case: case.clone(),
+            index: self.index,
+            place: self.describe(case, item),
+            points: Arc::new(self.log()),
+            fault: item.zip(self.struck().map(|struck| struck.aim.at.object().to_owned())),
+            longer: None,
+        };
+        let whole = self.struck().and_then(|struck| struck.whole.as_ref());
+        let longer = whole.map(|(case, item)| Box::new(of_case(case, Some(*item))));
+        Proposal { longer, ..of_case(&self.case, self.struck().map(|struck| struck.item)) }
+    }
+
+    /// Takes the case that has run for it. That can be the longer one, and has the options of the campaign.
+    pub(crate) fn has_run_as(&mut self, case: &Case) {
+        if let VariantKind::Strike(struck) = &mut self.role
+            && let Some((_, item)) = struck.whole.take_if(|_| *case != self.case)
+        {
+            struck.item = item;
+        }
+        self.case.clone_from(case);
+    }
+
     /// Returns the [calm runs](calm_case) before the seed at an index: one for each setting.
     pub(crate) fn calm(spec: &Spec, expansion: &Expansion, index: u64, first: Seed) -> Vec<Variant> {
         let Some(case) = calm_case(spec, expansion, first) else { return Vec::new() };
@@ -157,16 +179,12 @@ impl Variant {
         (0..).zip(cases).map(calm).collect()
     }
 
-    pub(crate) fn is_calm(&self) -> bool {
-        matches!(self.role, VariantKind::Calm(_))
-    }
-
     pub(super) fn struck(&self) -> Option<&PlannedInjection> {
         if let VariantKind::Strike(struck) = &self.role { Some(struck) } else { None }
     }
 
     /// Returns the log for its points. Its base has reported those before the strike.
-    pub(crate) fn log(&self) -> PointLog {
+    fn log(&self) -> PointLog {
         match &self.role {
             VariantKind::Calm(_) => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
             VariantKind::Strike(strike) => {
@@ -178,26 +196,11 @@ impl Variant {
         }
     }
 
-    /// Gives it a whole tail if its early heal may be the cause of this outcome, and says whether it must run again. A check can need a
-    /// file that the workload writes after ten seconds.
-    pub(crate) fn lengthen(&mut self, outcome: &Outcome) -> bool {
-        let is_doubtful = outcome.end != End::Passed && outcome.plan_time(outcome.time) >= self.case.plan.heal.at_ns;
-        let VariantKind::Strike(strike) = &mut self.role else { return false };
-        strike.whole.take_if(|_| is_doubtful).map(|whole| (self.case, strike.item) = whole).is_some()
-    }
-
-    /// Returns the object of its point, and its case without the fault there and without the faults that follow.
-    pub(crate) fn control(&self) -> Option<(&str, Case)> {
-        let (strike, mut case) = (self.struck()?, self.case.clone());
-        case.plan.items.truncate(strike.item);
-        Some((strike.aim.at.object(), case))
-    }
-
     /// Names it in a message about its seed.
-    pub(crate) fn describe(&self) -> String {
+    fn describe(&self, case: &Case, item: Option<usize>) -> String {
         match &self.role {
             VariantKind::Calm(_) => "in the run without faults before it".to_owned(),
-            VariantKind::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
+            VariantKind::Strike(strike) => format!("in its variant `{}`", case.plan.items[item.unwrap_or(strike.item)]),
             VariantKind::Wait(..) => "in its variant that waits for a periodic request".to_owned(),
             VariantKind::Examination(aim) => format!("in its variant that examines {}", aim.key),
             VariantKind::Overlap => "in its variant that overlaps two requests".to_owned(),

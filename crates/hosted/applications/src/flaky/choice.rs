@@ -1,5 +1,6 @@
 //! Which tests a fresh seed of `squall test` runs, and in which order.
 
+use campaign::search::Search;
 use sim::{Case, Hex, Seed, mix};
 
 /// The upper half of a seed that runs the suite backwards. That swaps each pair of tests, so one such run finds most dependencies.
@@ -16,29 +17,29 @@ const WHOLE_PER_SHUFFLED: u64 = 16;
 
 /// The tests among which the seeds choose. The default leaves each command as it is.
 #[derive(Default)]
-pub struct TestChoice {
+pub(super) struct TestChoice {
     /// In the order of the run without delays.
-    pub all: Vec<String>,
+    pub(super) all: Vec<String>,
     /// Those that have waited, or have woken or started a thread or a process. A delay seldom matters to the others.
     /// The few most costly tests may be left out too.
-    pub active: Vec<String>,
+    pub(super) active: Vec<String>,
     /// The cost of the whole suite, divided by that of the active tests. Below 2, each seed runs the whole suite.
-    pub active_per_all: u64,
+    pub(super) active_per_all: u64,
     /// Whether the command has further tests, which no seed runs.
-    pub is_partial: bool,
+    pub(super) is_partial: bool,
     /// Whether the runner keeps to the order of a list.
-    pub can_order: bool,
+    pub(super) can_order: bool,
 }
 
-impl TestChoice {
+impl Search for TestChoice {
     /// Returns the seed at an index of a campaign, in place of its usual one.
-    pub(crate) fn seed(&self, index: u64, usual: Seed) -> Seed {
+    fn seed(&self, index: u64, usual: Seed) -> Seed {
         let is_backwards = index == INDEX_OF_BACKWARDS && self.has_orders();
         if is_backwards { Hex(usual.0 | BACKWARDS << u32::BITS) } else { usual }
     }
 
     /// Lists the tests of a fresh case. The whole suite gets about a third of the time.
-    pub(crate) fn apply(&self, case: &mut Case) {
+    fn adjust(&self, case: &mut Case) {
         let (seed, mode) = (case.seed.0, &mut case.mode);
         let seeds_per_whole =
             if self.active_per_all >= 2 { (2 * self.active_per_all).min(SEEDS_PER_WHOLE_MAX) } else { 1 };
@@ -55,7 +56,9 @@ impl TestChoice {
             mode.tests = Some(self.all.clone());
         }
     }
+}
 
+impl TestChoice {
     fn has_orders(&self) -> bool {
         self.can_order && self.all.len() > 1
     }
@@ -80,7 +83,7 @@ mod tests {
 
     fn tests_of(choice: &TestChoice, index: u64) -> Option<Vec<String>> {
         let mut case = Spec::new("tests").expand(choice.seed(index, Hex(mix(7, index))), &Expansion::default());
-        choice.apply(&mut case);
+        choice.adjust(&mut case);
         case.mode.tests
     }
 

@@ -1,0 +1,185 @@
+//! The interface of a search: a strategy that proposes further cases between the seeds of a campaign, and learns from their runs.
+//!
+//! A campaign runs, shrinks, stores and reports a proposed case like that of a seed. It calls a [`Planner`] in the order of the runs,
+//! so neither the clock nor the number of jobs changes what a search proposes.
+
+use std::sync::Arc;
+
+use sim::sweep::{PointLog, Sweeps};
+use sim::{Action, Case, Expansion, Outcome, Seed, Spec, Time};
+
+use crate::points::{SweptPoint, UntestedValues};
+use crate::run::StoredCase;
+use crate::run::errors::{OperationNews, RequestTimings, ServerError};
+use crate::scenario::Scenario;
+
+/// How the campaigns of a scenario look for failures. The defaults leave the random seeds as they are, and add nothing.
+pub trait Search: Send + Sync {
+    /// Returns the seed for an index of the campaign, in place of the usual one.
+    fn seed(&self, _index: u64, usual: Seed) -> Seed {
+        usual
+    }
+
+    /// Changes the case of a fresh seed.
+    fn adjust(&self, _: &mut Case) {}
+
+    /// Tells which campaigns [begin](Self::begin) this search.
+    fn usage(&self, _: &Spec) -> Sweeps {
+        Sweeps::Never
+    }
+
+    /// Returns the state for one campaign, unless there is nothing to propose.
+    fn begin<'a>(&self, _: Start<'a>) -> Option<Box<dyn Planner + 'a>> {
+        None
+    }
+
+    /// Returns the fault of a stored case, if this search can [repeat](Scope::FaultOf) it wherever its place is now.
+    fn fault_of(&self, _: &Spec, _: &StoredCase) -> Option<RepeatedFault> {
+        None
+    }
+}
+
+/// The state of a [`Search`] in one campaign.
+pub trait Planner: Send {
+    /// Returns the runs before the first seed, which has this index.
+    fn baselines(&mut self, index: u64, seed: Seed) -> Vec<Proposal>;
+
+    /// Takes the next run: that of a seed, or of a proposal.
+    fn learn(&mut self, run: Observation<'_>);
+
+    /// Returns the next runs, or none to let the next seeds run. `base` stands for the campaign in random decisions.
+    fn propose(&mut self, after: After, base: Seed) -> Vec<Proposal>;
+
+    /// Returns what a report shows while the campaign runs.
+    fn progress(&self) -> Progress {
+        Progress::default()
+    }
+
+    /// Returns what it has tried and left, at the end of the campaign.
+    fn tried(&self) -> (Vec<SweptPoint>, UntestedValues) {
+        Default::default()
+    }
+}
+
+/// The campaign that a search joins.
+#[derive(Clone, Copy)]
+pub struct Start<'a> {
+    /// Its scenario.
+    pub scenario: &'a Scenario,
+    /// Its changes to each seed, such as excluded kinds of fault.
+    pub expansion: &'a Expansion,
+    /// The number of its shard from 0, and the number of shards.
+    pub shard: (u64, u64),
+    /// What the last campaign has [tried](Planner::tried).
+    pub previous: &'a [SweptPoint],
+    /// How much the search may try.
+    pub scope: Scope<'a>,
+}
+
+/// How much a search may try.
+#[derive(Clone, Copy)]
+pub enum Scope<'a> {
+    /// It goes on as long as the campaign does.
+    Whole,
+    /// It has one short round, as for `--quick`.
+    Quick,
+    /// It only repeats the [fault](Search::fault_of) of a stored case that no longer fails.
+    FaultOf(&'a StoredCase),
+}
+
+/// The one targeted fault of a stored case.
+pub struct RepeatedFault {
+    /// What it does.
+    pub action: Action,
+    /// Whether the first round of an ordinary campaign has this fault too.
+    pub is_of_first_round: bool,
+}
+
+/// A case that a search wants to run.
+pub struct Proposal {
+    /// The search knows the [observation](Observation::proposal) by this number.
+    pub id: u64,
+    /// The case.
+    pub case: Case,
+    /// The index of the seed from which it comes.
+    pub index: u64,
+    /// Its place for a message, such as "in the run without faults before it".
+    pub place: String,
+    /// The log for the points of its run.
+    pub points: Arc<PointLog>,
+    /// The position of its targeted fault in the plan, and the object of that fault. After a failure, a control run lacks the fault.
+    pub fault: Option<(usize, String)>,
+    /// This one takes its place if its run gets to the end of the faults, and then does not pass.
+    pub longer: Option<Box<Proposal>>,
+}
+
+/// What one run tells a search.
+pub struct Observation<'a> {
+    /// The id of its proposal, or `None` for a seed.
+    pub proposal: Option<u64>,
+    /// The index of its seed.
+    pub index: u64,
+    /// Its outcome.
+    pub outcome: &'a Outcome,
+    /// The hash of its failure. Two runs with the same bug usually have the same one.
+    pub failure: Option<u64>,
+    /// The incidents that can tell one bug from another, each with its time in the plan.
+    pub incidents: &'a [(&'a ServerError, Time)],
+    /// What it has recorded for the search.
+    pub survey: Survey,
+}
+
+/// What a run records only for a search.
+pub struct Survey {
+    /// Its case.
+    pub case: Case,
+    /// The points that it has passed.
+    pub points: Arc<PointLog>,
+    /// The times of its requests.
+    pub rhythms: RequestTimings,
+    /// What the automatic checks have found out.
+    pub operation: OperationNews,
+}
+
+/// The moment at which a campaign asks for proposals.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum After {
+    /// The baselines have run, or a generation of seeds has.
+    Seeds,
+    /// The last proposals have run.
+    Proposals,
+}
+
+/// The state of a search for a report.
+#[derive(Clone, Copy, Default)]
+pub struct Progress {
+    /// The finished runs of its first round, and all of them.
+    pub first_round: (usize, usize),
+    /// Whether its quick round has found nothing to disturb.
+    pub lacks_writes: bool,
+}
+
+/// Gives a scenario its search, in place of any other.
+pub fn with_search(scenario: Scenario, search: impl Search + 'static) -> Scenario {
+    scenario.with_constant(Arc::new(SearchOfScenario(Box::new(search))))
+}
+
+struct SearchOfScenario(Box<dyn Search>);
+
+/// The search of a scenario that has no other.
+struct RandomSeeds;
+
+impl Search for RandomSeeds {}
+
+impl Scenario {
+    pub(crate) fn search(&self) -> &dyn Search {
+        self.constant_ref::<SearchOfScenario>().map_or(&RandomSeeds, |search| &*search.0)
+    }
+
+    /// Returns the case of a fresh seed.
+    pub(crate) fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
+        let mut case = self.spec().expand(seed, expansion);
+        self.search().adjust(&mut case);
+        case
+    }
+}

@@ -1,0 +1,87 @@
+//! The sweep as the search of a campaign.
+
+use std::collections::BTreeMap;
+
+use campaign::search::{After, Observation, Planner, Progress, Proposal, RepeatedFault, Scope, Search, Start};
+use campaign::{StoredCase, SweptPoint, UntestedValues};
+use sim::sweep::Sweeps;
+use sim::{Expansion, Seed, Spec};
+
+use super::{Focus, RunObservations, Sweep, Variant};
+
+/// The search of a scenario with hosted programs.
+pub struct SweepSearch;
+
+struct SweepPlanner<'a> {
+    sweep: Sweep<'a>,
+    expansion: &'a Expansion,
+    /// The variants whose runs it has not seen yet, by their ids.
+    pending: BTreeMap<u64, Variant>,
+    proposed: u64,
+}
+
+impl Search for SweepSearch {
+    fn usage(&self, spec: &Spec) -> Sweeps {
+        Sweeps::of(spec)
+    }
+
+    fn begin<'a>(
+        &self,
+        Start { scenario, expansion, shard, previous, scope }: Start<'a>,
+    ) -> Option<Box<dyn Planner + 'a>> {
+        let whole = Sweep::new(scenario, expansion, shard, previous)?;
+        let sweep = match scope {
+            Scope::Whole => whole,
+            Scope::Quick => whole.into_quick(),
+            Scope::FaultOf(stored) => whole.into_focused(Focus::of(scenario.spec(), stored)?),
+        };
+        Some(Box::new(SweepPlanner { sweep, expansion, pending: BTreeMap::new(), proposed: 0 }))
+    }
+
+    fn fault_of(&self, spec: &Spec, stored: &StoredCase) -> Option<RepeatedFault> {
+        Focus::of(spec, stored).map(|focus| RepeatedFault { action: focus.action, is_of_first_round: focus.is_brief })
+    }
+}
+
+impl Planner for SweepPlanner<'_> {
+    /// The first round visits the points of these runs, and the search for races overlaps their requests.
+    fn baselines(&mut self, index: u64, seed: Seed) -> Vec<Proposal> {
+        let count = if self.sweep.has_first_round() { usize::MAX } else { self.sweep.has_overlaps().into() };
+        let mut all = if count == 0 { Vec::new() } else { Variant::calm(self.sweep.spec, self.expansion, index, seed) };
+        all.truncate(count);
+        self.proposals(all)
+    }
+
+    fn learn(&mut self, Observation { proposal, index, outcome, failure, incidents, survey }: Observation<'_>) {
+        let Some(id) = proposal else { return self.sweep.take_seed(index, RunObservations::new(survey, outcome)) };
+        let mut variant = self.pending.remove(&id).expect("each proposal runs at most once");
+        variant.has_run_as(&survey.case);
+        self.sweep.take_variant(&variant, outcome, RunObservations::new(survey, outcome), failure, incidents);
+    }
+
+    fn propose(&mut self, after: After, base: Seed) -> Vec<Proposal> {
+        let variants = match after {
+            After::Seeds => self.sweep.plan(base),
+            After::Proposals => self.sweep.plan_more(base),
+        };
+        self.proposals(variants)
+    }
+
+    fn progress(&self) -> Progress {
+        Progress { first_round: self.sweep.first_round_progress(), lacks_writes: self.sweep.lacks_writes }
+    }
+
+    fn tried(&self) -> (Vec<SweptPoint>, UntestedValues) {
+        (self.sweep.points().collect(), self.sweep.untested.clone())
+    }
+}
+
+impl SweepPlanner<'_> {
+    fn proposals(&mut self, variants: Vec<Variant>) -> Vec<Proposal> {
+        let propose = |variant: Variant| {
+            self.proposed += 1;
+            self.pending.entry(self.proposed).or_insert(variant).proposal(self.proposed)
+        };
+        variants.into_iter().map(propose).collect()
+    }
+}
