@@ -166,7 +166,7 @@ const RULES: &[Rule] = &[
     },
     Rule {
         name: "xtask-core",
-        inside: &["campaign", "core-testbed", "workspace-hack-harness"],
+        inside: &["campaign", "core-testbed", "desk", "workspace-hack-harness"],
         outside: Only(&["mimalloc"]),
     },
     Rule {

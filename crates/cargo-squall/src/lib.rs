@@ -18,6 +18,7 @@
 //! | `coverage` | the lines that a campaign has run |
 //! | `session` | a command for all tests |
 //! | `finding` | the tests that call `check()` |
+//! | `sources` | the ignored tests that can call it |
 //! | `test` | one test with a command |
 //! | `project` | the test programs of a project |
 //! | `users` | the packages with simulations |

@@ -27,7 +27,7 @@ const RULES: &str = "\
 Each rule has one of the chosen mutants, and the median seeds until a campaign finds it. A test fails if a rule has no measured mutant,
 or if no rule's mutant lists one of the safety properties.
 
-`cargo xtask fuzz` divides 30 s among 17 scenarios, and keeps a third for runs with denser faults. On two cores, the seeds of one scenario get 2.35 CPU seconds.
+`cargo xtask fuzz '*'` divides 30 s among 17 scenarios, and keeps a third for runs with denser faults. On two cores, the seeds of one scenario get 2.35 CPU seconds.
 A mutant counts as found by this *default campaign* if its median is at most 1.3 million events. On an AMD EPYC, `cargo xtask fuzz SCENARIO --events 1300000 --jobs 1` takes
 0.9 to 2.3 CPU seconds in the scenarios of `raft`, `kv` and `ring`, and 3.4 in `store`. The bases differ widely, so a single campaign can miss such a mutant.
 

@@ -247,7 +247,7 @@ fn bundle_carries_mounts_and_variables_and_a_case_records_them() {
     assert!(!replay("touch m/start; chmod g+w m/start; mkdir m/.git;").shows(0, "").text.contains("other versions"));
     replay("NAME=./start").shows(0, "other versions of [\"services.a\"]");
     replay("echo >> m/start;").shows(0, "other versions of [\"mounts of a\"]");
-    folder.run("stat --format '%n %a' b .cache/squall/images-2").shows(0, "b 700\n.cache/squall/images-1 700\n");
+    folder.run("stat --format '%n %a' b .cache/squall/images-2").shows(0, "b 700\n.cache/squall/images-2 700\n");
     folder.run("rm -r .cache .env images m c.yaml; mv b c; c/shard 7 1 && c/shard 7 2 && c/merge 7").shows(0, "");
     let digests = |file: &str| folder.run(&format!("grep -h '\"digest\"' {file}")).shows(0, "digest").text.clone();
     assert_eq!(digests("c/nights/7/report.json"), digests("one.json"));

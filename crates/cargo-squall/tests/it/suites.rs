@@ -129,7 +129,7 @@ fn retry_within_the_test_process_is_an_incident_that_names_its_test() {
     let keys = "faults.only = ['session_reset']";
     let folder = with_suite("db1", &tap(&[("plain", DEPOSIT), ("deposits", &retries)]), keys);
     folder.run("squall run s.toml").shows(0, "with 6 requests of 2 tests");
-    let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink"));
+    let failed = folder.run(&format!("{FUZZ} --seeds 1 --sweep --no-shrink"));
     failed.shows(1, "had lost its connection; the code went on").shows(1, "\"FAILED deposits\"");
     folder.run(failed.after("replay:")).shows(1, "received '2' in place of 1");
 }

@@ -2,6 +2,7 @@
 
 use std::ffi::OsStr;
 use std::mem::ManuallyDrop;
+use std::mem::{self, ManuallyDrop};
 use std::ops::RangeInclusive;
 use std::panic::Location;
 use std::path::PathBuf;
@@ -620,17 +621,19 @@ impl EntryPoints {
     fn serve(self) {
         os::watch_captures(self.closures());
         let is_sdk_silent = self.closures().next().is_some() && os::has_open(assertions::DECOY);
+        // A drop would change the captured values, which looks like the work of the program.
+        let mut entry_points = ManuallyDrop::new(self);
         os::serve(Box::new(move |boot_arguments| {
             if is_sdk_silent {
                 return assertions::USED_EARLY.to_owned();
             }
-            self.run(postcard::from_bytes(&boot_arguments).expect("the engine sends `BootArguments`"))
+            entry_points.run(postcard::from_bytes(&boot_arguments).expect("the engine sends `BootArguments`"))
         }));
     }
 
     /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
-    fn run(self, BootArguments { place, mut launch }: BootArguments) -> String {
-        os::watch_panics(self.allowed_panics, || {
+    fn run(&mut self, BootArguments { place, mut launch }: BootArguments) -> String {
+        os::watch_panics(mem::take(&mut self.allowed_panics), || {
             let of_node =
                 |place: &ProgramContext| self.nodes.get(place.group.unwrap_or(0))?.get(version_position(place));
             let main = match &place {
