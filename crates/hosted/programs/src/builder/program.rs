@@ -1,7 +1,6 @@
 //! The builder for a hosted program.
 
 use std::ffi::OsStr;
-use std::mem::ManuallyDrop;
 use std::mem::{self, ManuallyDrop};
 use std::ops::RangeInclusive;
 use std::panic::Location;
