@@ -176,7 +176,7 @@ volumes: { v: }"#,
     );
     for (synced, is_gap) in [("/data/log", true), ("/srv/first", false)] {
         let ended = folder.run(&format!("SYNCED={synced} {SQUALL} fuzz c.yaml --seeds 1 --allow nothing_happened"));
-        assert_eq!(ended.shows(4 * i32::from(is_gap), "").text.contains("--gap syncs_not_tested"), is_gap);
+        ended.shows(4 * i32::from(is_gap), if is_gap { "syncs_not_tested" } else { "PASS" });
     }
 }
 
