@@ -42,7 +42,7 @@ const RULES: &[Rule] = &[
     // Only the tests of the node know the harness.
     Rule {
         name: "node",
-        inside: &["async", "campaign", "full-testbed", "oracle", "sim", "store", "wal", "workspace-hack"],
+        inside: &["async", "campaign", "all-scenarios", "oracle", "sim", "store", "wal", "workspace-hack"],
         outside: Anything,
     },
     // The example uses only published crates, as a user's project would.
@@ -59,9 +59,10 @@ const RULES: &[Rule] = &[
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
     // All adapters share this crate, so it knows no core. The loggers are optional.
     Rule { name: "adapters", inside: &["oracle", "sim"], outside: Only(&["log", "slog", "tracing-subscriber"]) },
-    Rule { name: "explain", inside: &["sim"], outside: Only(&["serde"]) },
-    Rule { name: "campaign", inside: &["explain", "oracle", "sim"], outside: Anything },
-    Rule { name: "sweep", inside: &["campaign", "sim"], outside: Only(&[]) },
+    Rule { name: "explain", inside: &["sim"], outside: Only(&[]) },
+    Rule { name: "shrink", inside: &["sim"], outside: Only(&["serde"]) },
+    Rule { name: "campaign", inside: &["explain", "oracle", "shrink", "sim"], outside: Anything },
+    Rule { name: "fault-sweep", inside: &["campaign", "sim"], outside: Only(&[]) },
     Rule { name: "wire", inside: &[], outside: Only(&[]) },
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
     Rule { name: "os", inside: &["intercept"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
@@ -111,7 +112,7 @@ const RULES: &[Rule] = &[
     // Only this crate and the tests of users know a runtime. It knows no file format, and only its examples use `async`.
     Rule {
         name: "programs",
-        inside: &["async", "binary", "campaign", "clients", "decoders", "oracle", "os", "sim", "sweep"],
+        inside: &["async", "binary", "campaign", "clients", "decoders", "oracle", "os", "sim", "fault-sweep"],
         outside: Only(&["postcard", "regex-lite", "serde", "serde_json", "thiserror", "tokio"]),
     },
     // The judges know no scenario file.
@@ -122,7 +123,7 @@ const RULES: &[Rule] = &[
     },
     Rule {
         name: "scenario-file",
-        inside: &["applications", "campaign", "clients", "adapters", "oracle", "os", "programs", "sim", "sweep"],
+        inside: &["applications", "campaign", "clients", "adapters", "oracle", "os", "programs", "sim", "fault-sweep"],
         outside: Only(&[
             "flate2",
             "humantime",
@@ -153,20 +154,31 @@ const RULES: &[Rule] = &[
     },
     // It only re-exports.
     Rule { name: "squall", inside: &["campaign", "adapters", "oracle", "sim"], outside: Only(&[]) },
-    // The testbeds connect the cores with the engine. Snapshots of `kv` are JSON.
+    // The scenarios connect the cores with the engine. Snapshots of `kv` are JSON.
     Rule {
-        name: "core-testbed",
+        name: "raft-ring-scenarios",
         inside: &["adapters", "campaign", "oracle", "raft", "ring", "sessions", "sim", "wal"],
         outside: Only(&["itoa", "postcard", "serde", "serde_json"]),
     },
     Rule {
-        name: "full-testbed",
-        inside: &["adapters", "campaign", "core-testbed", "election", "oracle", "paxos", "sim", "store", "wal", "zab"],
+        name: "all-scenarios",
+        inside: &[
+            "adapters",
+            "campaign",
+            "raft-ring-scenarios",
+            "election",
+            "oracle",
+            "paxos",
+            "sim",
+            "store",
+            "wal",
+            "zab",
+        ],
         outside: Only(&["postcard", "serde"]),
     },
     Rule {
         name: "xtask-core",
-        inside: &["campaign", "core-testbed", "desk", "workspace-hack-harness"],
+        inside: &["campaign", "raft-ring-scenarios", "desk", "workspace-hack-harness"],
         outside: Only(&["mimalloc"]),
     },
     Rule {
@@ -175,9 +187,10 @@ const RULES: &[Rule] = &[
             "campaign",
             "cargo-squall",
             "explain",
-            "full-testbed",
+            "all-scenarios",
             "history",
             "ring",
+            "shrink",
             "sim",
             "tests",
             "workspace-hack-harness",
@@ -189,14 +202,15 @@ const RULES: &[Rule] = &[
         inside: &[
             "adapters",
             "campaign",
-            "core-testbed",
+            "raft-ring-scenarios",
             "desk",
             "effort",
             "explain",
-            "full-testbed",
+            "all-scenarios",
             "oracle",
             "raft",
             "ring",
+            "shrink",
             "sim",
             "wal",
         ],
@@ -205,7 +219,11 @@ const RULES: &[Rule] = &[
     // After an edit of a core, the tests of the harness need no build.
     Rule { name: "smoke", inside: &["campaign", "oracle", "sim"], outside: Anything },
     Rule { name: "smoke-hosted", inside: &["async", "campaign", "cargo-squall", "oracle", "sim"], outside: Anything },
-    Rule { name: "systems", inside: &["campaign", "core-testbed", "desk", "explain", "sim"], outside: Anything },
+    Rule {
+        name: "systems",
+        inside: &["campaign", "raft-ring-scenarios", "desk", "explain", "shrink", "sim"],
+        outside: Anything,
+    },
     Rule { name: "desk", inside: &[], outside: Only(&[]) },
     Rule { name: "workspace-hack", inside: &[], outside: Anything },
     Rule { name: "workspace-hack-harness", inside: &["campaign", "adapters", "workspace-hack"], outside: Anything },
@@ -317,7 +335,7 @@ const FILE_MODULE: &str = "crates/systems/wal/src/files.rs";
 #[test]
 fn deterministic_crates_use_no_clock_file_thread_or_float() {
     let systems = ["election", "paxos", "sessions", "store", "wal", "zab"].map(|name| format!("systems/{name}"));
-    let harness = ["adapters", "explain", "oracle"].map(|name| format!("harness/{name}"));
+    let harness = ["adapters", "explain", "oracle", "shrink"].map(|name| format!("harness/{name}"));
     for name in ["raft", "ring", "sim"].map(String::from).iter().chain(&systems).chain(&harness) {
         for source in sources(&format!("crates/{name}/src")) {
             let code = without_comments(&source.text);
@@ -340,7 +358,9 @@ const OF_PROTOCOLS: [&str; 13] = [
 
 #[test]
 fn engine_code_names_no_protocol() {
-    for source in ["crates/sim/src", "crates/harness/explain/src"].into_iter().flat_map(sources) {
+    for source in
+        ["crates/sim/src", "crates/harness/explain/src", "crates/harness/shrink/src"].into_iter().flat_map(sources)
+    {
         let code = without_comments(without_tests(&source.text));
         let found = words(&code).flat_map(parts).find(|part| OF_PROTOCOLS.contains(&part.as_str()));
         assert_eq!(found, None, "{}", source.path.display());
@@ -365,11 +385,11 @@ fn library_docs_list_all_modules() {
 
 #[test]
 fn modules_of_campaign_use_only_those_below_them_in_the_map() {
-    let folder = root().join("crates/harness/campaign/src");
+    let folder = root().join("crates/campaign/src");
     let library = fs::read_to_string(folder.join("lib.rs")).expect("the crate has a library");
     let (_, map) = library.split_once("//! # Map\n").expect("the library has a map");
     let modules: Vec<&str> = map.lines().filter_map(|line| line.strip_prefix("//! | `")?.split('`').next()).collect();
-    for Source { path, text } in sources("crates/harness/campaign/src") {
+    for Source { path, text } in sources("crates/campaign/src") {
         let is_here = |module: &&str| path.with_extension("").starts_with(folder.join(module));
         let above = &modules[..modules.iter().position(is_here).unwrap_or(0)];
         let code = without_comments(&text);

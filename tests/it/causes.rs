@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use campaign::{Builder, Scenario};
-use explain::Shrinker;
+use shrink::Shrinker;
 use sim::{
     Actor, ActorIo, Case, Expansion, Fault, FaultKind, Faults, Hex, Idle, Io, Item, NoFact, NodeId, Outcome, Plain,
     PlainProtocol, Plan, Process, Refusal, RunOptions, Target, Time, When,
@@ -193,6 +193,6 @@ fn dense_variant_shows_arrange_only_explicit_targets_and_keeps_its_items() {
     for (seed, attack) in (0..40).zip([Attack::Faults, Attack::Reordering].into_iter().cycle()) {
         let cues = Cues { facts: vec!["ticked"], has_writes: true, attack };
         let case = variant(scenario.spec(), Hex(seed), &Expansion::default(), &cues);
-        assert!(explain::Premise::of(scenario.spec(), &case).has_item(case.plan.items[0].id));
+        assert!(shrink::Premise::of(scenario.spec(), &case).has_item(case.plan.items[0].id));
     }
 }

@@ -11,7 +11,7 @@ fn two_processes_compute_the_same_digests() {
     for (one, other) in first.lines().zip(second.lines()) {
         assert_eq!(one, other);
     }
-    let scenarios = full_testbed::registry();
+    let scenarios = all_scenarios::registry();
     let expected = scenarios.iter().filter(|scenario| !scenario.expected.must_diverge()).count() * effort(5, 50);
     assert_eq!((first.lines().count(), second.lines().count()), (expected, expected));
 }

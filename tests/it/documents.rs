@@ -62,7 +62,7 @@ fn index_lists_each_example() {
 #[test]
 fn guide_to_the_cores_names_each_scenario() {
     let guide = read(&root().join("docs/systems/development.md"));
-    for scenario in full_testbed::registry().iter().filter(|scenario| scenario.expected.must_fail.is_none()) {
+    for scenario in all_scenarios::registry().iter().filter(|scenario| scenario.expected.must_fail.is_none()) {
         assert!(guide.contains(&format!("`{}`", scenario.name())), "add `{}` to the tables", scenario.name());
     }
 }

@@ -66,6 +66,10 @@ fn each_restart_has_the_files_from_before_its_recovery() {
 #[test]
 fn no_name_leads_outside_of_the_folder() {
     let desk = desk("export/names", &[100]);
+    // A case with a recorded failure would start a search for it.
+    let mut case: Value = serde_json::from_str(&desk.read("case.json")).expect("a case is JSON");
+    (case["expect"], case["found"]) = (json!("pass"), Value::Null);
+    desk.write("case.json", &case.to_string());
     let (absolute, long) = (desk.path.join("absolute").display().to_string(), "x".repeat(300));
     let names = ["..", ".", "", "../up", "../../out", &absolute, "a/b", "a%2Fb", "a/", &long, &format!("{long}y")];
     let ended = desk.paste(&format!("NAMES='{}' ledger replay case.json --export-disk out", names.join(",")));

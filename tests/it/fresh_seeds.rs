@@ -47,7 +47,7 @@ fn wal_rot() {
 
 #[test]
 fn every_further_scenario_has_a_test_here() {
-    let (core, mut further) = (core_testbed::registry(), full_testbed::registry());
+    let (core, mut further) = (raft_ring_scenarios::registry(), all_scenarios::registry());
     further.retain(|scenario| core.iter().all(|it| it.name() != scenario.name()));
     let names = Vec::from_iter(further.iter().map(campaign::Scenario::name));
     assert_eq!(

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use adapters::{Next, Pending, Workload};
 use campaign::Scenario;
-use explain::{Shrinker, Shrunk};
+use shrink::{Shrinker, Shrunk};
 use sim::{
     AllReturn, Case, Checker, Event, Expansion, FaultKind, Faults, File, Flaw, Hex, Io, Judgement, NoFact, NodeId,
     Observed, OperationId, Outcome, Payload, Process, Protocol, Refusal, RunOptions, Time, Witness, mix, sample,

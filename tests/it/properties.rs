@@ -1,10 +1,10 @@
 //! Property tests of samples, written seeds, and stored cases.
 
 use campaign::{Expect, Found, StoredCase};
-use explain::{Shrunk, Size};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option;
 use proptest::prelude::*;
+use shrink::{Shrunk, Size};
 use sim::dense::Attack;
 use sim::{
     Action, Case, ClientLoad, CrashModel, Cue, Delay, DelayAmount, DependencyFault, Disks, Domain, Examination, Fate,

@@ -11,7 +11,7 @@ fn green_campaign_of_all_scenarios_fits_into_40_lines() {
     for command in ["fuzz --seeds 2 --base 7", "fuzz --time 1s --base 7", "merge shard.json"] {
         let ended = desk.paste(&format!("sim-tests {command}"));
         assert!(ended.exit == Some(0) && line_count(&ended) <= 40, "{ended:?}");
-        for scenario in full_testbed::registry().iter().filter(|scenario| scenario.expected.must_fail.is_none()) {
+        for scenario in all_scenarios::registry().iter().filter(|scenario| scenario.expected.must_fail.is_none()) {
             assert!(ended.stdout.contains(&format!("  ok     {}: ", scenario.name())), "{}", ended.stdout);
         }
         assert!(ended.stdout.contains(" properties held\n  tested   "), "{}", ended.stdout);

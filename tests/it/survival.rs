@@ -3,8 +3,8 @@
 use std::sync::atomic::AtomicBool;
 
 use campaign::{Base, Campaign, FailureClass, HealthCheck, Report, STEP_LIMIT, Watchdog, boxed};
-use core_testbed::raft::{self, Log};
 use effort::effort;
+use raft_ring_scenarios::raft::{self, Log};
 use sim::{Damage, NodeDamage, NodeId, Permission, Recoverable, Service, StaticMajority, Strike, Survival};
 
 fn seeds() -> u64 {

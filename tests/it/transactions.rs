@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use adapters::{Client, Next, Pending, Workload};
 use campaign::Scenario;
-use explain::Shrinker;
 use oracle::Draw;
 use oracle::isolation::{Access, Level, Reads, Transaction, Transactional};
 use oracle::linearizability::Answer;
+use shrink::Shrinker;
 use sim::{
     Case, Expansion, Hex, Io, NoFact, NodeId, OperationId, Outcome, Payload, Process, Protocol, Refusal, RunOptions,
     Time, UNREAD,

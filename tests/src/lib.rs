@@ -6,8 +6,8 @@ pub use desk as program;
 pub const MARKUP: &str =
     "expected Vec<u8> & *a* | `b` \0\x1b[31m\r\u{ffff} ]]> </failure> {{CONTENT}}\n\n```\n# c\n<script>\n\t\"d\"";
 
-/// Returns a scenario as its testbed has compiled it. A builder in a test would compile it again.
+/// Returns a scenario as its crate has compiled it. A builder in a test would compile it again.
 pub fn registered(name: &str) -> campaign::Scenario {
-    let mut registry = full_testbed::registry().into_iter();
+    let mut registry = all_scenarios::registry().into_iter();
     registry.find(|scenario| scenario.name() == name).unwrap_or_else(|| panic!("{name} is registered"))
 }

@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    campaign::cli::main("systems", &core_testbed::registry(), std::env::args_os().skip(1))
+    campaign::cli::main("systems", &raft_ring_scenarios::registry(), std::env::args_os().skip(1))
 }

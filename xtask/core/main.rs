@@ -19,7 +19,7 @@ const PREFIXES: [&str; 2] = ["raft", "ring"];
 fn main() -> ExitCode {
     #[expect(clippy::disallowed_methods, reason = "only the alias `xtask-edit` sets it, and any text is valid")]
     let program = env::var("XTASK_PROGRAM_NAME").unwrap_or_else(|_| "cargo xtask".to_owned());
-    let (arguments, scenarios) = (Vec::from_iter(env::args_os().skip(1)), core_testbed::registry());
+    let (arguments, scenarios) = (Vec::from_iter(env::args_os().skip(1)), raft_ring_scenarios::registry());
     match cli::parse_arguments(&program, &scenarios, arguments.iter().cloned()) {
         Ok(command) if is_of_core(&command, &scenarios) => command.run(&program, &scenarios).into(),
         Err(error) if arguments.first().is_some_and(|word| cli::is_command(word)) => cli::refuse(&error).into(),
@@ -36,6 +36,8 @@ fn is_of_core(command: &Command, scenarios: &[Scenario]) -> bool {
     match (command, command.scenarios(), command.inputs()) {
         // A bundle holds the full program, and that also merges the shards.
         (Command::Campaign(_), ..) => false,
+        // `twin` starts its own program again.
+        (Command::TwinSide(_), ..) => true,
         (Command::Fuzz(_), [], _) => !command.is_shard(),
         (_, [], []) => false,
         (_, names, cases) => names.iter().all(|name| is_own(name)) && cases.iter().all(|path| is_own_case(path)),
@@ -61,7 +63,7 @@ mod tests {
     #[test]
     fn core_takes_the_default_campaign_and_each_command_that_names_only_its_scenarios() {
         let released = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/released/cases");
-        let scenarios = core_testbed::registry();
+        let scenarios = raft_ring_scenarios::registry();
         for (line, expected) in [
             ("fuzz --time 5m", true),
             ("fuzz raft* kv canary", true),

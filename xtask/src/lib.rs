@@ -77,12 +77,16 @@ pub fn main(arguments: Vec<OsString>) -> ExitCode {
         reason = "only `mutants --run` and the alias `xtask-edit` set it, and any text is valid"
     )]
     let program = env::var(PROGRAM_NAME).unwrap_or_else(|_| "cargo xtask".to_owned());
-    let scenarios = full_testbed::registry();
+    let scenarios = all_scenarios::registry();
     let command = match cli::parse(tree(&program, &scenarios), arguments.clone()) {
         Ok((command, _)) => command,
         Err(error) => return cli::refuse(&error).into(),
     };
     match command {
+        // Without names, the command that repeats the campaign would run only the core.
+        Command::Common(command) if matches!(*command, cli::Command::Fuzz(_)) && command.scenarios().is_empty() => {
+            main([&arguments[..1], &["*".into()], &arguments[1..]].concat())
+        }
         Command::Common(command) if lab::is_foreign(&command) => lab::run("foreign", "quick", &arguments),
         Command::Common(command) => match (command.bundled_programs(), command.run(&program, &scenarios)) {
             (Some(programs), Exit::Clean) => bundle::optimise(&programs),
@@ -128,7 +132,7 @@ mod tests {
 
     #[test]
     fn each_command_has_an_example_that_parses() {
-        cli::assert_examples(&tree("cargo xtask", &full_testbed::registry()));
+        cli::assert_examples(&tree("cargo xtask", &all_scenarios::registry()));
     }
 
     #[test]

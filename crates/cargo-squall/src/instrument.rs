@@ -26,7 +26,7 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 19] = [
+pub const HARNESS: [&str; 20] = [
     "squall",
     "squall-adapters",
     "squall-applications",
@@ -37,14 +37,15 @@ pub const HARNESS: [&str; 19] = [
     "squall-databases",
     "squall-decoders",
     "squall-explain",
+    "squall-fault-sweep",
     "squall-history",
     "squall-intercept",
     "squall-oracle",
     "squall-os",
     "squall-programs",
     "squall-scenario-file",
+    "squall-shrink",
     "squall-sim",
-    "squall-sweep",
     "squall-wire",
 ];
 

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use adapters::{Found, Journal};
-use core_testbed::segments::Segments;
+use raft_ring_scenarios::segments::Segments;
 use sim::{Io, Refusal, Request};
 use wal::Config;
 
@@ -69,7 +69,7 @@ impl Log for Files {
     }
 }
 
-/// `core_testbed::segments`, the log of `raft`.
+/// `raft_ring_scenarios::segments`, the log of `raft`.
 pub(super) struct Wal {
     segments: Segments,
     /// The number of lines from earlier lives.

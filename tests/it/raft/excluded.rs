@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use campaign::Scenario;
-use core_testbed::raft;
 use effort::effort;
+use raft_ring_scenarios::raft;
 use sim::{
     Case, Class, End, Expansion, Fault, FaultClass, FaultKind, Faults, Hex, Item, Outcome, RunOptions, Target, Time,
 };

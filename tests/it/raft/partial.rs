@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use campaign::{BoxedBuilder, boxed};
-use core_testbed::raft::partial::{self, Topology};
-use core_testbed::raft::{self, Client, Log, Node};
 use effort::effort;
 use oracle::consensus::LogFact;
+use raft_ring_scenarios::raft::partial::{self, Topology};
+use raft_ring_scenarios::raft::{self, Client, Log, Node};
 use sim::{
     Case, Cue, End, Event, Expansion, Fault, FaultKind, Hex, Item, Liveness, NodeId, Observed, Outcome, PlanEvent,
     Point, RunOptions, Target, Time, Trigger, When, mix,

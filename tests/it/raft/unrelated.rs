@@ -1,7 +1,7 @@
 //! A stored case has the same run after an unrelated change of its scenario.
 
 use campaign::Scenario;
-use core_testbed::raft::{self, Log, Node, Packet};
+use raft_ring_scenarios::raft::{self, Log, Node, Packet};
 use sim::{Case, DiskError, Expansion, Hex, Io, NodeId, Process, Refusal, Request, RunOptions, Time};
 
 use crate::registered;

@@ -80,7 +80,7 @@ fn every_scenario_has_a_test_here() {
         "ring/narrow",
         "canary",
     ];
-    for scenario in core_testbed::registry() {
+    for scenario in raft_ring_scenarios::registry() {
         // A difference between two processes needs `twin`. `tests/it/commands.rs` tests it.
         let tested = own_tests.contains(&scenario.name()) || scenario.expected.must_diverge();
         assert!(tested, "`{}` needs its own test, because replay commands name the test", scenario.name());

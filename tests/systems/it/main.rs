@@ -12,8 +12,8 @@ mod traces;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_systems");
 
-/// Returns a scenario as the testbed has compiled it. A builder in a test would compile it again.
+/// Returns a scenario as its crate has compiled it. A builder in a test would compile it again.
 fn registered(name: &str) -> campaign::Scenario {
-    let mut registry = core_testbed::registry().into_iter();
+    let mut registry = raft_ring_scenarios::registry().into_iter();
     registry.find(|scenario| scenario.name() == name).unwrap_or_else(|| panic!("{name} is registered"))
 }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use all_scenarios::store::zone;
 use campaign::Scenario;
-use full_testbed::store::zone;
 use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
     Case, ClientLoad, Disks, Event, Expansion, Fault, Hex, Item, Network, NodeId, OperationId, Plan, Record,

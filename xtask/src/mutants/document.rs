@@ -5,8 +5,8 @@ use std::path::Path;
 use std::process::Command;
 
 use campaign::file;
-use explain::Size;
 use serde::Serialize;
+use shrink::Size;
 
 use super::control::Control;
 use super::fuzzer::Shrunk;

@@ -7,8 +7,8 @@ use std::process::{Command, Output};
 use std::{fs, io};
 
 use campaign::cli::Exit;
-use explain::Size;
 use serde::{Deserialize, Serialize};
+use shrink::Size;
 
 use super::place::Place;
 

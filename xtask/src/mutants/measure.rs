@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use explain::Size;
 use serde::{Deserialize, Serialize};
+use shrink::Size;
 
 use super::fuzzer::{Found, Fuzzer, Halt, Limit, Shrunk};
 use super::median::{median, median_with_missing, worst};

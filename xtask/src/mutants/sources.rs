@@ -101,7 +101,7 @@ fn is_entered(root: &Path, directory: &Path) -> bool {
 fn is_read(path: &Path) -> bool {
     const READ: [&str; 6] = ["rs", "toml", "lock", "html", "css", "js"];
     path.extension().is_some_and(|extension| READ.iter().any(|read| extension == *read))
-        || path.starts_with("crates/harness/campaign/jobs")
+        || path.starts_with("crates/campaign/jobs")
 }
 
 fn is_test(path: &Path) -> bool {

@@ -78,7 +78,7 @@ mod tests {
     use crate::mutants::control::ControlRun;
     use crate::mutants::measure::tests::measured;
     use crate::mutants::mutant::tests::mutant;
-    use explain::Size;
+    use shrink::Size;
 
     fn printed(rows: &[Row<'_>], control: Option<&Control>) -> String {
         let mut out = Vec::new();

@@ -17,7 +17,7 @@ fn documented_table_is_up_to_date_and_has_all_kinds_of_fault() {
         assert!(document.contains(part), "copy the table of `cargo xtask availability`:\n{}", ended.stdout);
     }
     let store =
-        full_testbed::registry().into_iter().find(|scenario| scenario.name() == "store").expect("it is registered");
+        all_scenarios::registry().into_iter().find(|scenario| scenario.name() == "store").expect("it is registered");
     for kind in store.spec().fault_kinds(&Expansion::default()) {
         assert!(ended.stdout.contains(&format!("`{kind}`")), "{kind} has no row");
     }

@@ -13,7 +13,7 @@ use crate::xtask;
 #[test]
 fn mutants_of_this_repository_match_the_sources_and_name_existing_properties() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this package is in the repository");
-    let catalogue = Catalogue::read(root, &full_testbed::registry()).expect("all mutants are valid");
+    let catalogue = Catalogue::read(root, &all_scenarios::registry()).expect("all mutants are valid");
     let ids: Vec<&str> = catalogue.mutants().iter().map(|mutant: &Mutant| mutant.id.as_str()).collect();
     assert!(!ids.is_empty(), "the repository has mutants");
 }
@@ -24,7 +24,7 @@ fn each_safety_property_of_raft_and_ring_is_listed_by_the_mutant_of_a_rule() {
     const NO_SAFETY: [&str; 6] =
         ["liveness", "steady_elections", "at_rest", "final_reads", "declared_limits", "backtracking"];
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this package is in the repository");
-    let scenarios = full_testbed::registry();
+    let scenarios = all_scenarios::registry();
     let catalogue = Catalogue::read(root, &scenarios).expect("all mutants are valid");
     let name = |signature: &String| signature.rsplit("::").next().unwrap_or_default().to_owned();
     let listed: Vec<String> = catalogue.mutants_of_rules().flat_map(|mutant| &mutant.properties).map(name).collect();

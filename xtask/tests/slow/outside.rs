@@ -13,7 +13,7 @@ use crate::tutorial::root;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `squall-async`, and the packages that it needs.
-const PACKAGES: [&str; 11] = [
+const PACKAGES: [&str; 12] = [
     "squall-async",
     "squall-campaign",
     "squall-decoders",
@@ -22,8 +22,9 @@ const PACKAGES: [&str; 11] = [
     "squall-oracle",
     "squall-os",
     "squall-programs",
+    "squall-shrink",
     "squall-sim",
-    "squall-sweep",
+    "squall-fault-sweep",
     "squall-wire",
 ];
 

@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-use explain::Premise;
+use shrink::Premise;
 use squall_async::{Case, Fault, Faults, Item, NodeId, Plan, ProgramContext, Target, Time, program};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};

@@ -65,20 +65,22 @@ configs: { text: { content: inline } }"#,
 
 #[test]
 fn image_is_refused_once_a_source_that_it_has_copied_changes() {
-    let folder = project("services:\n  app: { image: db, build: app, volumes: ['./app/mounted:/srv/mounted'] }");
+    let folder = project("services:\n  app: { image: db, build: app, volumes: ['./app/mounted.py:/srv/mounted.py'] }");
     let build = |code| {
-        let files = [("srv/code", code), ("srv/patched", "new"), ("srv/mounted", "1"), ("srv/README.md", "1")];
+        let files = [("srv/code.py", code), ("srv/patched.py", "new"), ("srv/mounted.py", "1"), ("srv/run.log", "1")];
         let files = archive(0, files.map(|(name, content)| (name, Regular, content)));
         let config = json!({"Entrypoint": ["sleep", "9999"], "WorkingDir": "/srv"});
         folder.write("images/db.tar", image(config, &[&layer_with(&[]), &files]));
     };
     build("1");
-    folder.run("mkdir app; cd app; for name in code patched mounted README.md; do printf 1 > $name; done").shows(0, "");
+    folder
+        .run("mkdir app; cd app; for name in code.py patched.py mounted.py run.log; do printf 1 > $name; done")
+        .shows(0, "");
     squall(&folder, "run").shows(0, "");
-    ["patched", "mounted", "README.md"].into_iter().for_each(|name| folder.write(&format!("app/{name}"), "2"));
+    ["patched.py", "mounted.py", "run.log"].into_iter().for_each(|name| folder.write(&format!("app/{name}"), "2"));
     squall(&folder, "run").shows(0, "");
-    folder.write("app/code", "2");
-    squall(&folder, "run").shows(64, "\"code\" has changed since the image was built; Squall builds no image");
+    folder.write("app/code.py", "2");
+    squall(&folder, "run").shows(64, "\"code.py\" has changed since the image was built; Squall builds no image");
     build("2");
     squall(&folder, "run").shows(0, "");
 }

@@ -171,7 +171,7 @@ fn database_whose_syncs_a_reader_makes_pointless_is_untested() {
         r#"
 services:
   db: { image: db, volumes: [v:/data], command: ["echo row > /data/log; sync $SYNCED; exec sleep 9999"] }
-  backup: { image: db, volumes: ["v:/v:ro"], command: [exec sleep 9999] }
+  backup: { image: db, volumes: ["v:/v:ro"], command: ["sync /v; exec sleep 9999"] }
 volumes: { v: }"#,
     );
     for (synced, is_gap) in [("/data/log", true), ("/srv/first", false)] {

@@ -20,8 +20,8 @@ pub struct Source {
     pub volume: VolumeId,
     /// The path from its [root](Self::root). It has at least one name, because a whole volume can be one file.
     pub path: String,
-    /// Whether only one container may write to the volume.
-    pub has_one_writer: bool,
+    /// Whether this mount is writable, and no other container has such a mount of the volume.
+    pub is_only_writer: bool,
 }
 
 impl Source {

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use applications::suite::Baselines;
 use campaign::Scenario;
+use fault_sweep::calm_case;
 use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Seed};
-use sweep::calm_case;
 
 use super::file::ScenarioFile;
 use super::scenario;

@@ -4,10 +4,10 @@ use std::process::ExitCode;
 
 fn main() -> ExitCode {
     let scenarios = [
-        core_testbed::raft::scenario().build(),
-        campaign::boxed(core_testbed::kv::scenario()).build(),
-        full_testbed::store::scenario().build(),
-        core_testbed::ring::wide().build(),
+        raft_ring_scenarios::raft::scenario().build(),
+        campaign::boxed(raft_ring_scenarios::kv::scenario()).build(),
+        all_scenarios::store::scenario().build(),
+        raft_ring_scenarios::ring::wide().build(),
     ];
     bench::run(&scenarios, std::env::args_os().collect())
 }

@@ -122,8 +122,8 @@ impl Trial {
         case.plan.heal.at_ns = Time::from_duration(end);
         let run = match self.contender.protocol {
             Protocol::Raft => lab::run::<lab::Raft>,
-            Protocol::Paxos => lab::run::<full_testbed::paxos::Adapter>,
-            Protocol::Zab => lab::run::<full_testbed::zab::Adapter>,
+            Protocol::Paxos => lab::run::<all_scenarios::paxos::Adapter>,
+            Protocol::Zab => lab::run::<all_scenarios::zab::Adapter>,
             Protocol::Omnipaxos => lab::run::<lab::Omnipaxos>,
         };
         run(&case).unwrap_or_else(|reason| self.fail(&reason))

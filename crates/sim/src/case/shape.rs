@@ -2,7 +2,9 @@
 //!
 //! Nobody knows which bytes are a type, and which are a counter or a nonce. But a type takes few values, and repeats them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use crate::vocabulary::set_of;
 
 /// The length, and the bytes in which most protocols have their type.
 const FIELDS: usize = 9;
@@ -81,7 +83,7 @@ impl<T: Tally> Shapes<T> {
             self.ignore(self.most_varied());
         }
         for field in (0..FIELDS).rev() {
-            if BTreeSet::from_iter(self.tallies.keys().map(|shape| shape.without(field))).len() == self.tallies.len() {
+            if set_of(self.tallies.keys().map(|shape| shape.without(field))).len() == self.tallies.len() {
                 self.ignore(field);
             }
         }
@@ -93,7 +95,7 @@ impl<T: Tally> Shapes<T> {
     }
 
     fn most_varied(&self) -> usize {
-        let values = |field: &usize| BTreeSet::from_iter(self.tallies.keys().map(|shape| shape.0[*field])).len();
+        let values = |field: &usize| set_of(self.tallies.keys().map(|shape| shape.0[*field])).len();
         (0..FIELDS).max_by_key(values).expect("a shape has fields")
     }
 

@@ -1,13 +1,13 @@
 //! The [points](crate::case::point) of one run. Recording them changes no event.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::case::point::{Occurrence, Passage, PointKind, Purpose, Sighting};
 use crate::case::shape::{Shapes, Tally};
-use crate::vocabulary::{Seed, Time, below, content_hash, mix};
+use crate::vocabulary::{Seed, Time, below, content_hash, mix, set_of};
 
 /// The keys of one kind in a run. A program with more of them prints or sends random text.
 const KEYS_MAX: usize = 1_024;
@@ -166,6 +166,6 @@ fn evict(keys: &mut BTreeMap<String, Key>, seed: Seed) {
     let mut sizes = BTreeMap::<_, usize>::new();
     (0..words.len()).for_each(|at| *sizes.entry(crowd(at)).or_default() += 1);
     let rank = |(at, key): (usize, &String)| (Reverse(sizes[&crowd(at)]), mix(seed.0, content_hash(key)), key.clone());
-    let ranked: BTreeSet<_> = keys.keys().enumerate().map(rank).collect();
+    let ranked = set_of(keys.keys().enumerate().map(rank));
     ranked.into_iter().take(EVICTED).for_each(|(.., key)| _ = keys.remove(&key));
 }

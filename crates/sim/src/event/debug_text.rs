@@ -1,6 +1,6 @@
 //! Shortens and compares the texts that `#[derive(Debug)]` prints. Any other text counts as one value.
 
-use std::collections::BTreeSet;
+use crate::vocabulary::set_of;
 
 /// The number of characters shown of one side of a difference.
 const SIDE_MAX: usize = 44;
@@ -135,7 +135,7 @@ fn changed_element<'a>(old: &Compound<'a>, new: &Compound<'a>) -> Option<(String
 fn compare_elements(old: &[&str], new: &[&str]) -> (Trend, Option<String>) {
     let same = old.iter().zip(new).take_while(|(old, new)| old == new).count();
     let only = |verb: &str, one: &[&str], other: &[&str]| {
-        let other: BTreeSet<&str> = other[same..].iter().copied().collect();
+        let other = set_of(other[same..].iter().copied());
         let own: Vec<&str> = one[same..].iter().copied().filter(|part| !other.contains(part)).collect();
         (!own.is_empty()).then(|| format!("{verb} {}", abridged_list(&own, SIDE_MAX)))
     };

@@ -1,6 +1,6 @@
 //! Basic types for all other modules: time, ids, messages, facts, hashes and keyed randomness.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 mod decision;
 mod hash;
@@ -36,4 +36,11 @@ pub fn map_of<K: Ord, V>(entries: impl IntoIterator<Item = (K, V)>) -> BTreeMap<
     let mut map = BTreeMap::new();
     map.extend(entries);
     map
+}
+
+/// Collects a set by insertion, for the same reason.
+pub(crate) fn set_of<T: Ord>(items: impl IntoIterator<Item = T>) -> BTreeSet<T> {
+    let mut set = BTreeSet::new();
+    set.extend(items);
+    set
 }

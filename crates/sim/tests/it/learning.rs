@@ -1,6 +1,6 @@
 //! Runs that learn a spin loop, and start again with it.
 
-use explain::Shrinker;
+use shrink::Shrinker;
 use sim::{
     Case, Idle, Io, NOT_SIMULATED, NodeId, Process, Record, Refusal, RunOptions, Spec, SpinLoop, StaticMajority,
     System, Time,

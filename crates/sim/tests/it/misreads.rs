@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use explain::Shrinker;
+use shrink::Shrinker;
 use sim::{
     Case, Checker, DiskError, DiskEvent, End, Event, Expansion, Fault, FaultClass, FaultKind, Faults, Flaw, Hex, Io,
     Item, ItemOutcome, Judgement, Observed, ProcessEvent, Property, Recoverable, Refusal, Request, RunOptions, Target,

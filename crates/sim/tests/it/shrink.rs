@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use explain::{Candidate, Shrinker, Shrunk};
+use shrink::{Candidate, Shrinker, Shrunk};
 use sim::{
     Action, Case, Checker, ClientLoad, Cue, Event, Fate, Fault, FaultKind, Flaw, Io, Item, Judgement, NodeId, Observed,
     Outcome, Point, Process, ProcessEvent, Property, Recoverable, Refusal, RunOptions, Spec, System, Target, Time,
@@ -33,7 +33,7 @@ fn shrink_with(
     let mut shrinker =
         Shrinker::new(&system.spec, case, &violation.signature, violation.identity().as_str(), EVENTS_MAX);
     if let Some(runs) = patience {
-        shrinker = explain::with_patience(shrinker, runs);
+        shrinker = shrink::with_patience(shrinker, runs);
     }
     while !shrinker.is_finished() {
         let out: Vec<Candidate> = (0..at_once).map_while(|_| shrinker.next_candidate()).collect();

@@ -1,7 +1,7 @@
 //! Tests of the shrinker with random causes of failure, without a real system. Every search must end and leave only
 //! necessary faults. Its result must not depend on the order of reports.
 
-use explain::{Candidate, Shrinker, Shrunk};
+use shrink::{Candidate, Shrinker, Shrunk};
 use sim::{
     Case, Class, ClientLoad, Cue, End, Fate, Fates, Fault, Finding, Hex, Item, ItemOutcome, Network, NodeId, Outcome,
     Point, Spec, Target, Time, Trigger, When, content_hash, mix,

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use core_testbed::canary::{Election, Message};
+use raft_ring_scenarios::canary::{Election, Message};
 use sim::{Case, Checker, Event, Faults, Flaw, Io, Judgement, NodeId, Observed, PlanEvent, Process, Refusal, Time};
 
 const LENGTH: Duration = Duration::from_secs(3_600);

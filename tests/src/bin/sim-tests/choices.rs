@@ -6,7 +6,7 @@ use std::env;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use core_testbed::canary::{Election, Message};
+use raft_ring_scenarios::canary::{Election, Message};
 use sim::knobs::SPLIT_PPM;
 use sim::{FaultKind, Io, NodeId, Process, Refusal, SIGCONT_PPM, SIGTERM_PPM, Signal, Time};
 

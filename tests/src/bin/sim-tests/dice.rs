@@ -6,8 +6,8 @@ use std::env;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use core_testbed::canary::{Election, Message};
 use effort::effort;
+use raft_ring_scenarios::canary::{Election, Message};
 use sim::{Faults, Io, NodeId, Process, Refusal, Time};
 
 #[expect(clippy::disallowed_methods, reason = "the variables stand for changes of the code")]

@@ -5,7 +5,7 @@ use sim::{Expansion, RunOptions};
 
 pub(super) fn main() {
     let base = campaign::Base::parse("0x1db7c2a945e36f08").expect("a base in hex");
-    for scenario in full_testbed::registry() {
+    for scenario in all_scenarios::registry() {
         if scenario.expected.must_diverge() {
             continue;
         }

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use campaign::HealthCheck;
-use core_testbed::canary::Message;
+use raft_ring_scenarios::canary::Message;
 use sim::knobs::TIMER_SLACK_NS;
 use sim::{Faults, Io, NoFact, NodeId, Process, Protocol, Refusal, Time};
 

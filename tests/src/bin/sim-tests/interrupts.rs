@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use core_testbed::canary::{self, Election};
+use raft_ring_scenarios::canary::{self, Election};
 use sim::{Case, Damage, NodeId, Permission, Recoverable, StaticMajority, Strike, Survival};
 
 pub(super) fn main() -> ExitCode {

@@ -14,7 +14,7 @@
 use std::env;
 use std::process::ExitCode;
 
-use core_testbed::canary::{Election, Message};
+use raft_ring_scenarios::canary::{Election, Message};
 use sim::{AllReturn, CRASH_MODEL, CrashModel, DiskError, FaultKind, Io, NodeId, Process, Refusal, Request, Time};
 
 const RECORD: &[u8] = b"paid";

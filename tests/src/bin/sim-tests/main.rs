@@ -40,7 +40,7 @@ fn main() -> ExitCode {
         "variants" => variants::main(),
         "votes" => votes::main(),
         "warnings" => succeed(warnings::main),
-        _ => campaign::cli::main("sim-tests", &full_testbed::registry(), env::args_os().skip(1)),
+        _ => campaign::cli::main("sim-tests", &all_scenarios::registry(), env::args_os().skip(1)),
     }
 }
 

@@ -10,7 +10,7 @@
 use std::env;
 use std::process::ExitCode;
 
-use core_testbed::canary::{self, Election, Message, Voter};
+use raft_ring_scenarios::canary::{self, Election, Message, Voter};
 use sim::{Checker, Fact, FaultKind, Flaw, Io, Judgement, NodeId, Observed, Process, Refusal, Time};
 
 pub(super) fn main() -> ExitCode {

@@ -64,8 +64,8 @@ fn job_installs_the_revision_or_the_path_that_the_project_uses() {
         desk.write("user/Cargo.toml", &manifest);
     };
     desk.write("squall/Cargo.toml", "[workspace]\nresolver = \"3\"\nmembers = [\"crates/*\"]\n");
-    desk.write("squall/crates/harness/campaign/Cargo.toml", &package("squall-campaign"));
-    desk.write("squall/crates/harness/campaign/src/lib.rs", "");
+    desk.write("squall/crates/campaign/Cargo.toml", &package("squall-campaign"));
+    desk.write("squall/crates/campaign/src/lib.rs", "");
     desk.write("squall/crates/cargo-squall/Cargo.toml", &package("cargo-squall"));
     desk.write("user/src/lib.rs", "");
 
@@ -74,7 +74,7 @@ fn job_installs_the_revision_or_the_path_that_the_project_uses() {
     assert_eq!(installed(), "first");
     release("second");
     assert_eq!(installed(), "first", "the lock file names the first revision");
-    depend("path = \"../squall/crates/harness/campaign\"");
+    depend("path = \"../squall/crates/campaign\"");
     assert_eq!(installed(), "second");
 }
 

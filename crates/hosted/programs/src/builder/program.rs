@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use campaign::search::with_search;
 use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by, skip_test};
+use fault_sweep::SweepSearch;
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
 use oracle::linearizability::Model;
@@ -25,7 +26,6 @@ use sim::{
     AwaitedClients, BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness,
     LivenessProperty, Plans, Property, Script, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
-use sweep::SweepSearch;
 
 use super::eventually::Eventually;
 use super::start::StartupSettings;

@@ -77,7 +77,11 @@ pub(super) fn of(project: &Project, inputs: &mut InputFiles) -> Result<Vec<Conta
         if !inputs.images.contains_key(&key) {
             inputs.images.insert(key.clone(), mounted(service, base, &mounts, &contents)?);
         }
-        let place = |mount: &Mount| Some((mount.target.clone(), contents.sharing.place(&mount.source)?));
+        let place = |mount: &Mount| {
+            let mut place = contents.sharing.place(&mount.source)?;
+            place.is_only_writer &= !mount.is_read_only;
+            Some((mount.target.clone(), place))
+        };
         let shared = mounts.iter().filter_map(place).collect();
         Ok(ContainerFileSystem {
             image: inputs.images[&key].clone(),

@@ -47,7 +47,7 @@ impl<'a> SharedVolumeSources<'a> {
         let path = source.shared_path()?;
         let (shared, volume) = self.0.iter().zip(0..).find(|(it, _)| Path::new(path).starts_with(it.root))?;
         let path = format!("{TOP}{}", &path[shared.root.len()..]);
-        Some(os::shared::Source { volume, path, has_one_writer: shared.only_writer.is_some() })
+        Some(os::shared::Source { volume, path, is_only_writer: shared.only_writer.is_some() })
     }
 }
 

@@ -11,8 +11,11 @@ use os::image::Content;
 use super::streams::digest_of;
 use super::{Image, cache};
 
-/// Tools change these, and they hold none of the project's source.
-const GENERATED: [&str; 7] = [".git", ".venv", "__pycache__", "node_modules", "sim-seeds", "target", "venv"];
+/// The directories of installed packages.
+const INSTALLED: [&str; 3] = ["node_modules", "vendor", "venv"];
+
+/// The files that an interpreter runs. `COPY . .` also copies logs, reports and databases, whose changes need no new image.
+const SCRIPTS: [&str; 11] = ["cjs", "js", "jsx", "lua", "mjs", "php", "pl", "py", "rb", "sh", "ts"];
 
 impl Image {
     /// Returns a file that the build has copied from `context` to the working directory, and that has changed since. It ignores the
@@ -42,7 +45,7 @@ impl Image {
                     for (name, entry) in self.listing(number) {
                         let name = String::from_utf8_lossy(&name);
                         let below = if path.is_empty() { name.to_string() } else { format!("{path}/{name}") };
-                        left.extend(is_source(&name).then_some((below, entry.content)));
+                        left.extend(is_source(&name, &entry.content).then_some((below, entry.content)));
                     }
                 }
                 Content::File(number, _) if self.equals(number, &context.join(&path)) => copied.push((path, number)),
@@ -58,8 +61,9 @@ impl Image {
     }
 }
 
-/// `COPY . .` also copies documents, and the files that describe the test. Squall reads the present version of those.
-fn is_source(name: &str) -> bool {
-    let is_compose_file = name.contains("compose") && (name.ends_with(".yaml") || name.ends_with(".yml"));
-    !GENERATED.contains(&name) && !is_compose_file && name != ".env" && !name.ends_with(".md")
+fn is_source(name: &str, content: &Content) -> bool {
+    match content {
+        Content::Folder(_) => !name.starts_with('.') && !INSTALLED.contains(&name),
+        _ => name.rsplit_once('.').is_some_and(|(_, ending)| SCRIPTS.contains(&ending)),
+    }
 }

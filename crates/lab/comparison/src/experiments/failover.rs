@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use campaign::Base;
-use core_testbed::replicated;
+use raft_ring_scenarios::replicated;
 use sim::{Fault, NodeId, OperationId, Seed, Target};
 
 use super::seeds;

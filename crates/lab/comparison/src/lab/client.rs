@@ -3,7 +3,7 @@
 use std::marker::PhantomData;
 
 use adapters::{Next, Pending, Workload};
-use core_testbed::replicated::{self, Answer, Command, Message, Packet, Peer};
+use raft_ring_scenarios::replicated::{self, Answer, Command, Message, Packet, Peer};
 use sim::{Io, NodeId, OperationId};
 
 use super::Lab;

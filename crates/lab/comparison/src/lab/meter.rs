@@ -1,7 +1,7 @@
 //! Counts the messages and syncs of a node.
 
-use full_testbed::Mixed;
-use core_testbed::replicated::{Message, Packet, Peer, encoded_size};
+use all_scenarios::Mixed;
+use raft_ring_scenarios::replicated::{Message, Packet, Peer, encoded_size};
 use serde::Serialize;
 use sim::{DiskError, Io, Link, NodeId, Process, Refusal, Request, Time};
 

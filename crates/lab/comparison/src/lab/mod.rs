@@ -6,7 +6,7 @@
 //! | `client` | the workload |
 //! | `meter` | counts messages and syncs |
 //! | `timeline` | the events of a run |
-//! | `raft`, `omnipaxos` | adapters; those of Paxos and Zab are in `full-testbed` |
+//! | `raft`, `omnipaxos` | adapters; those of Paxos and Zab are in `all-scenarios` |
 
 mod client;
 mod meter;
@@ -17,7 +17,7 @@ mod timeline;
 use std::marker::PhantomData;
 
 use oracle::consensus::{Acknowledged, LogFact, Replicated, broadcast_safety};
-use core_testbed::replicated::{Core, Indices, Packet, Peer, Server, Service, faults};
+use raft_ring_scenarios::replicated::{Core, Indices, Packet, Peer, Server, Service, faults};
 use sim::labels::is_reserved;
 use sim::{AllReturn, Case, NodeId, RunOptions};
 

@@ -14,7 +14,7 @@ use omnipaxos::messages::Message;
 use omnipaxos::messages::sequence_paxos::PaxosMsg;
 use omnipaxos::util::LogEntry;
 use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
-use core_testbed::replicated::{Core, Damage, Host, Input, Peer, Service, Stored, encoded_size, node, number};
+use raft_ring_scenarios::replicated::{Core, Damage, Host, Input, Peer, Service, Stored, encoded_size, node, number};
 use serde::Serialize;
 use sim::{Channel, Epoch, Io, Link, NodeId, Protocol, Refusal};
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use oracle::consensus::LogFact;
 use raft::{Config, Effect, Effects, Entry, Message, Outcome, Payload, Record, Recovered, RequestId, Role, WriteId};
-use core_testbed::replicated::{Command, Core, Host, Input, Service, node, number, payload};
+use raft_ring_scenarios::replicated::{Command, Core, Host, Input, Service, node, number, payload};
 use sim::{Epoch, Io, NodeId, Protocol, Refusal};
 
 pub(crate) struct Raft {

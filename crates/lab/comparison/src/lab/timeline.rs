@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use oracle::consensus::{Entry, LogFact};
-use core_testbed::replicated::Peer;
+use raft_ring_scenarios::replicated::Peer;
 use sim::{Checker, Event, Judgement, NodeId, Observed, OperationId};
 
 use super::{Fact, Lab};

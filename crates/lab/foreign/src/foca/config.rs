@@ -3,8 +3,8 @@
 use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;
 
-use foca::{Config, PeriodicParams};
 use adapters::Workload;
+use foca::{Config, PeriodicParams};
 use sim::{Case, Io};
 
 use super::client::Leaves;

@@ -1,7 +1,7 @@
 //! The adapter: names the crate's instance, hands it messages and timers, and makes it join, leave and return.
 
-use foca::{Foca, Identity, Member, PostcardCodec};
 use adapters::{Found, Journal};
+use foca::{Foca, Identity, Member, PostcardCodec};
 use oracle::membership::MembershipFact;
 use sim::{DiskError, Io, NodeId, Process, Refusal, Request, Time, sample};
 

@@ -28,8 +28,8 @@ mod storage;
 
 use std::time::Duration;
 
-use campaign::{Builder, Scenario};
 use adapters::Client;
+use campaign::{Builder, Scenario};
 use oracle::consensus;
 use oracle::linearizability::Linearizability;
 use sim::{AllReturn, Case, Checks, Fault, Item, Plan, Target, Time};

@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 use super::marks::Marks;
 use super::stamp::Stamp;
 use super::tree::{Action, DIRECTORY, Edit, Entry, Tree};
-use crate::vocabulary::Request;
+use crate::vocabulary::{Request, set_of};
 
 /// The names of one disk.
 #[derive(Clone, Default)]
@@ -206,7 +206,7 @@ impl Directory {
 
     /// Releases the files without a path, because a new process has no descriptors. A crash may have brought others back.
     pub(super) fn release_unreachable(&mut self) {
-        let reachable = BTreeSet::from_iter(self.seen.reachable());
+        let reachable = set_of(self.seen.reachable());
         for file in 0..self.holds.len() as u16 {
             if reachable.contains(&file) {
                 self.holds[usize::from(file)].is_released = false;

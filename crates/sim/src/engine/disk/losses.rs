@@ -1,6 +1,8 @@
 //! The effect of a death on each file. Only a run with a trace needs it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use crate::vocabulary::set_of;
 
 use super::change::Change;
 use super::crash::{Kept, Resolved};
@@ -96,7 +98,7 @@ impl<F> Disk<F> {
             all.iter().for_each(|change| changes.entry(change.request.file).or_default().push(change));
         }
         let mut losses = Vec::new();
-        for file in names.before.of_file.keys().chain(names.after.of_file.keys()).copied().collect::<BTreeSet<u16>>() {
+        for file in set_of(names.before.of_file.keys().chain(names.after.of_file.keys()).copied()) {
             let (before, after) = (names.before.of(file), names.after.of(file));
             // With hard links, nothing tells which name has replaced which.
             let is_single = before.len() == 1 && after.len() == 1;

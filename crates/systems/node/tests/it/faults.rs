@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use full_testbed::store::{PARTITIONS, Partition, final_read, operation};
+use all_scenarios::store::{PARTITIONS, Partition, final_read, operation};
 use node::{HttpClient, Overview};
 use oracle::linearizability::{Answer, History, Verdict};
 use sim::{content_hash, mix, sample};

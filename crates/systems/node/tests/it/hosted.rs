@@ -4,9 +4,9 @@ mod translated;
 
 use std::time::Duration;
 
+use all_scenarios::store::{Losses, Noticed, PARTITIONS, checks, final_read, operation, plan_losses};
 use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
-use full_testbed::store::{Losses, Noticed, PARTITIONS, checks, final_read, operation, plan_losses};
 use node::{Contact, Founder, HttpClient, Node, Settings, Tuning};
 use oracle::linearizability::Answer;
 use sim::{Case, Event, FaultKind, Faults, Liveness, Observed};

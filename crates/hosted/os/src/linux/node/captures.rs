@@ -83,7 +83,8 @@ fn is_arc(words: &[usize]) -> bool {
 /// Returns the words of a block without the unused capacity, if `owner` has a `Vec` for it. That capacity can hold stale pointers.
 fn used_part<'a>(owner: &[usize], start: usize, words: &'a [usize]) -> &'a [usize] {
     let used_len = owner.array_windows().find_map(|&[capacity, pointer, count]| {
-        let is_vec = pointer == start && count <= capacity && (1..=words.len()).contains(&capacity);
+        // A `VecDeque` has the position of its head in this place, which is usually 0.
+        let is_vec = pointer == start && (1..=capacity).contains(&count) && (1..=words.len()).contains(&capacity);
         is_vec.then(|| count * (words.len() / capacity))
     });
     // The length of a truncated block says nothing about the size of an item.

@@ -120,7 +120,7 @@ impl MountingNode {
     }
 
     fn is_only_writer(&self, volume: VolumeId) -> bool {
-        self.mounts.iter().any(|(_, source)| source.volume == volume && source.has_one_writer)
+        self.mounts.iter().any(|(_, source)| source.volume == volume && source.is_only_writer)
     }
 
     fn watches(&self, volume: VolumeId, mask: u32) -> bool {

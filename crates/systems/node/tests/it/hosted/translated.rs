@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use full_testbed::store::Sharded;
+use all_scenarios::store::Sharded;
 use sim::{
     BrokenProperty, Case, Checks, Damage, Evaluated, Event, LiveEvent, NodeId, Observed, Permission, Recoverable,
     Recovery, Strike, Survival,
