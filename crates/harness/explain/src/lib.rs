@@ -25,6 +25,7 @@
 //! | `messages` | the kinds of message |
 //! | `steps` | the steps of each process, and the recent ones |
 //! | `calls` | the connections and retries of calls |
+//! | `columns` | the parts of a line, and their alignment |
 //! | `changes` | the steps that have changed a state, ranked |
 //! | `detail` | the lines of these steps, calls and changes |
 //! | `noise` | the lines that explain nothing about executables |
