@@ -168,9 +168,9 @@ pub use rows::Rows;
 pub use run::boots;
 pub use run::command::{with_command, with_other_commands};
 pub use run::errors::{
-    DependencyRequest, Doubt, ErrorLog, Excuse, HasHttpLoad, INCIDENT_FAILURE, IncidentKind, IncidentRules,
-    OpenConnection, OperationNews, PairReport, PairResult, PairTally, PairToOverlap, Reaction, RequestTimings, Route,
-    RouteEntry, RouteTally, RunErrors, ServerError, TestTally, first_fault, without_faults,
+    DependencyRequest, Doubt, ErrorLog, Excuse, HasHttpLoad, IncidentKind, IncidentRules, OpenConnection,
+    OperationNews, PairReport, PairResult, PairTally, PairToOverlap, Reaction, RequestTimings, Route, RouteEntry,
+    RouteTally, RunErrors, ServerError, TestTally, first_fault, without_faults,
 };
 pub use run::flaky::{
     CalmFailure, CalmTests, EndsAtResult, FailedTest, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews, TestTrail,

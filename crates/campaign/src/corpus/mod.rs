@@ -17,6 +17,7 @@ mod known;
 pub(crate) mod migrate;
 #[cfg(feature = "cli")]
 pub(crate) mod prune;
+pub(crate) mod renamed;
 pub(crate) mod search;
 mod similar;
 pub(crate) mod status;
@@ -102,8 +103,10 @@ fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {
     // All JSON of this crate is read from bytes, because `from_str` would compile each deserializer a second time.
     let Header { format } = serde_json::from_slice(text.as_bytes()).map_err(broken)?;
     match format.cmp(&CASE_FORMAT) {
-        Ordering::Less => serde_json::from_slice(text.as_bytes()).and_then(of_any_format::<Value>).map_err(broken),
-        Ordering::Equal => serde_json::from_slice(text.as_bytes()).map_err(broken),
+        Ordering::Equal if !renamed::is_needed_in(text) => serde_json::from_slice(text.as_bytes()).map_err(broken),
+        Ordering::Less | Ordering::Equal => {
+            serde_json::from_slice(text.as_bytes()).and_then(of_any_format::<Value>).map_err(broken)
+        }
         Ordering::Greater => Err((None, format!("format {format} is too new: expected at most {CASE_FORMAT}"))),
     }
 }
@@ -114,6 +117,7 @@ pub(crate) fn of_any_format<'de, D: Deserializer<'de>>(deserializer: D) -> Resul
     if case["format"].as_u64().is_some_and(|format| format < CASE_FORMAT.into()) {
         format1::migrate(&mut case);
     }
+    renamed::migrate(&mut case);
     serde_json::from_value(case).map_err(de::Error::custom)
 }
 

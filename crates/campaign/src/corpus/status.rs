@@ -3,6 +3,7 @@
 use sim::{End, Outcome};
 
 use super::known::shows_another;
+use super::renamed::OLD_SIGNATURE;
 use super::search::records_failure;
 use crate::run::errors::is_incident;
 use crate::run::failure::accepted;
@@ -59,6 +60,12 @@ pub(crate) fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outc
         _ if is_incident(&violation.signature) => CaseStatus::AsExpected { known: false },
         Expect::Signature(expected) if *expected == violation.signature => CaseStatus::AsExpected { known: false },
         Expect::Known { known, .. } if *known == violation.signature && !shows_another(stored, violation) => {
+            CaseStatus::AsExpected { known: true }
+        }
+        // A file without `found` does not tell the kind of its incident, so its signature is not migrated.
+        Expect::Known { known, .. }
+            if known == OLD_SIGNATURE && matches!(violation.claim, sim::Claim::Incident { .. }) =>
+        {
             CaseStatus::AsExpected { known: true }
         }
         _ if accepted(scenario, &stored.case, stored.swept_fault, outcome).is_some() => {

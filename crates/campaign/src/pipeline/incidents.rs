@@ -80,7 +80,7 @@ impl Announcer<'_> {
             let sentence = plain(&format!("{} {}", seen.error.host, seen.error.sentence));
             watchdog
                 .progress()
-                .print(&format!("INCIDENT {name}  {}  seed {seed}  {path}\n  {sentence}", kind.signature()));
+                .print(&format!("INCIDENT {name}  {}  seed {seed}  {path}\n  {sentence}", kind.signature(false)));
         }
     }
 

@@ -8,6 +8,7 @@ use serde::Deserialize;
 
 use super::history::History;
 use crate::corpus::format1;
+use crate::corpus::renamed;
 use crate::environment::file::{self, FileError};
 use crate::points::SweptPoint;
 use crate::secrets::restored_json;
@@ -72,12 +73,17 @@ impl Previous {
         let text = restored_json(&text);
         let Header { format } = serde_json::from_slice(text.as_bytes()).map_err(broken)?;
         let previous: Previous = match format.cmp(&REPORT_FORMAT) {
-            Ordering::Less => {
+            Ordering::Equal if !renamed::is_needed_in(&text) => {
+                serde_json::from_slice(text.as_bytes()).map_err(broken)?
+            }
+            Ordering::Less | Ordering::Equal => {
                 let mut report = serde_json::from_slice(text.as_bytes()).map_err(broken)?;
-                format1::report::migrate(&mut report);
+                if format < REPORT_FORMAT {
+                    format1::report::migrate(&mut report);
+                }
+                renamed::migrate(&mut report);
                 serde_json::from_value(report).map_err(broken)?
             }
-            Ordering::Equal => serde_json::from_slice(text.as_bytes()).map_err(broken)?,
             Ordering::Greater => {
                 return Err(refuse(format!("format {format} is too new: expected at most {REPORT_FORMAT}")));
             }

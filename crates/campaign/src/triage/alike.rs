@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 use sim::content_hash;
 
-use super::{FailureKey, INCIDENT_FAILURE, SuspectedFaults, Trigger, TriggerClass};
+use super::{FailureKey, SuspectedFaults, Trigger, TriggerClass};
 
 /// The most further symptoms of one property, and the most further messages, errors and triggers of one symptom. An error can have a
 /// random word. Each level has its own room, so a hundred triggers of one bug cannot displace the message of another.
@@ -98,9 +98,7 @@ impl FailedRunKey {
     /// Returns the hashes of the property, the symptom, the message, the error and the trigger.
     fn path(&self) -> Option<[u64; LEVELS]> {
         let ([message, error], trigger) = (self.key.details(), content_hash(&self.suspects.proven()));
-        // Twenty repeated writes must hide no hang.
-        let kind = (self.key.signature == INCIDENT_FAILURE).then_some(&self.key.identity);
-        Some([content_hash(&(self.key.signature(), kind)), self.key.symptom()?, message, error, trigger])
+        Some([content_hash(self.key.signature()), self.key.symptom()?, message, error, trigger])
     }
 }
 

@@ -8,8 +8,10 @@ use sim::{Finding, ServiceError, content_hash};
 use super::Acceptance;
 use super::words::{concealed, hash_of_claim, is_same, normalized, shortened, stable};
 
-/// The signature of an incident that fails its run. Its identity is the kind of the incident.
-pub const INCIDENT_FAILURE: &str = "sim::incident";
+/// Whether a signature is that of an incident that fails its run, such as `sim::race`. Its identity is the kind of the incident.
+pub(super) fn is_failing_incident(signature: &str, identity: &str) -> bool {
+    signature.strip_prefix("sim::") == Some(identity)
+}
 
 /// The key of a failure. A report passes it on to the next campaign.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -88,7 +90,7 @@ impl FailureKey {
 
     /// Returns the key of the incident that is the failure.
     pub(crate) fn incident(&self) -> Option<u64> {
-        self.symptom?.error.filter(|_| self.signature == INCIDENT_FAILURE)
+        self.symptom?.error.filter(|_| is_failing_incident(&self.signature, &self.identity))
     }
 
     /// Whether two failures of one symptom say the same, whatever other errors have come with them.

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use sim::{Finding, Identity, ServerCauses, property_of};
 
-use super::key::joint_hash;
-use super::{Acceptance, INCIDENT_FAILURE, SuspectedFaults, TriggerClass, shows, symptom_and_message};
+use super::key::{is_failing_incident, joint_hash};
+use super::{Acceptance, SuspectedFaults, TriggerClass, shows, symptom_and_message};
 
 /// What the file of an accepted case records of its finding.
 pub(crate) struct AcceptedCase {
@@ -55,6 +55,6 @@ impl AcceptedCase {
 
     /// Returns the key of the incident that is its finding.
     pub(crate) fn incident(&self) -> Option<u64> {
-        self.causes.as_ref()?.symptom.error.filter(|_| self.signature == INCIDENT_FAILURE)
+        self.causes.as_ref()?.symptom.error.filter(|_| is_failing_incident(&self.signature, self.identity.as_str()))
     }
 }

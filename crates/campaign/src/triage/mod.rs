@@ -32,7 +32,6 @@ pub use self::acceptance::Acceptance;
 pub(crate) use self::alike::{AlikeFailures, DuplicateRuns, FURTHER_MAX, FailedRunKey, RunNovelty, admit, findings};
 pub(crate) use self::compare::{Similarity, compare, may_replace, shows};
 pub(crate) use self::group::{ALIKE_MAX, GroupKey};
-pub use self::key::INCIDENT_FAILURE;
 pub(crate) use self::key::{FailureKey, symptom_and_message};
 pub(crate) use self::known::AcceptedCase;
 pub(crate) use self::similar::SimilarityKey;

@@ -109,7 +109,7 @@ fn database_that_says_that_it_starts_is_no_incident() {
     let ended = folder.run(FUZZ);
     assert!(!ended.shows(0, "PASS").text.contains("incident"), "{ended:?}");
     drop(folder);
-    server(failing, "echo FATAL: connection refused").run(STOP).shows(1, "sim::incident");
+    server(failing, "echo FATAL: connection refused").run(STOP).shows(1, "sim::outage");
 }
 
 #[test]
@@ -136,15 +136,22 @@ fn key_makes_a_kind_a_failure_and_known_silences_one() {
     let failing = "fail_on_incidents = ['thread']\n";
     let folder = server(failing, DEAD_THREAD);
     let ended = folder.run(FUZZ);
-    assert!(listed(ended.shows(1, "sim: FAILED s  sim::incident  ")).is_empty(), "{ended:?}");
+    assert!(listed(ended.shows(1, "sim: FAILED s  sim::thread  ")).is_empty(), "{ended:?}");
     folder.run(ended.after("replay:")).shows(1, "KeyError");
-    folder.run("squall corpus check s.toml").shows(1, "sim::incident");
+    folder.run("squall corpus check s.toml").shows(1, "sim::thread");
     drop(folder);
 
-    for (pattern, code) in [("message = 'db. lost.*ack'", 0), ("output = '^KeyError'", 0), ("output = 'Other'", 1)] {
-        let known = format!("{failing}[known.old]\nreason = 'bug 7'\nproperty = 'incident'\n{pattern}");
+    for (property, pattern, code) in [
+        ("incident", "message = 'db. lost.*ack'", 0),
+        ("incident", "output = '^KeyError'", 0),
+        ("incident", "output = 'Other'", 1),
+        ("sim::thread", "message = 'db. lost.*ack'", 0),
+        ("race", "message = 'db. lost.*ack'", 1),
+    ] {
+        let known = format!("{failing}[known.old]\nreason = 'bug 7'\nproperty = '{property}'\n{pattern}");
         let ended = server(&known, DEAD_THREAD).run(&format!("{FUZZ} --no-shrink"));
-        assert_eq!((ended.code, ended.text.contains("incident")), (Some(code), code == 1), "{ended:?}");
+        let is_shown = ended.text.contains("incident") || ended.text.contains("sim::thread");
+        assert_eq!((ended.code, is_shown), (Some(code), code == 1), "{ended:?}");
     }
 }
 

@@ -51,7 +51,7 @@ fn each_mistake_is_one_failure_with_a_case_and_a_cell() {
     for (kind, route) in ["repeated_write", "lost_write", "half_done", "hang", "leak"].iter().zip(ROUTES.split(' ')) {
         let failure = failures.iter().find(|it| it["identity"] == *kind).unwrap();
         let replayed = folder.run(failure["replay"].as_str().unwrap());
-        replayed.shows(1, "sim: FAILED s  sim::incident").shows(1, "| with the fault");
+        replayed.shows(1, &format!("sim: FAILED s  sim::{kind}  ")).shows(1, "| with the fault");
         let cell = report["routes"].as_array().unwrap().iter().find(|it| it["route"] == format!("POST /{route}"));
         assert_eq!(Vec::from_iter(cell.unwrap()["findings"].as_object().unwrap().keys()), [kind]);
     }

@@ -20,7 +20,7 @@ fn task_that_ends_at_its_first_error_is_an_incident_that_replays_and_shrinks() {
     folder.run("sed -i \"1i fail_on_incidents = ['periodic']\" s.toml");
     folder
         .run(&format!("{FUZZ} --seeds 1 --sweep"))
-        .shows(2, "FAILED s  sim::incident")
+        .shows(2, "FAILED s  sim::periodic")
         .shows(2, "FAIL s: a periodic task stopped");
 }
 

@@ -5,9 +5,7 @@
 
 use std::sync::Arc;
 
-use campaign::{
-    ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestTimings, Reruns, Scenario, judged_by, without_faults,
-};
+use campaign::{ErrorLog, IncidentKind, JudgedRun, RequestTimings, Reruns, Scenario, judged_by, without_faults};
 use programs::host::periodic::ControlRunSettings;
 use sim::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
@@ -58,7 +56,7 @@ impl PeriodicRequestJudge {
         let error = self.application.incident(kind, key, node, violation.time, sentence);
         if case.learned.incident == Some(error.key) {
             let fails = self.application.fail_on_incidents.contains(&kind);
-            violation.signature = if fails { INCIDENT_FAILURE } else { kind.signature() }.to_owned();
+            violation.signature = kind.signature(fails).to_owned();
             violation.node = Some(node);
             violation.claim = sim::Claim::Incident { kind: kind.name(), sentence: error.sentence.clone() };
             outcome.end = End::Failed(Box::new(violation));

@@ -112,7 +112,7 @@ mod tests {
         let accepted = accepted("ff8a4bd4/writes/case.json", &knobs, Some(found));
         let covers = |key| {
             let claim = Claim::Incident { kind: "repeated_write", sentence: String::new() };
-            let today = finding("sim::incident", claim, Some(ServiceError::new(Some("api"), Some(key))));
+            let today = finding("sim::repeated_write", claim, Some(ServiceError::new(Some("api"), Some(key))));
             accepted.covers(&today, &SuspectedFaults::default())
         };
         assert_eq!(accepted.incident(), Some(1_602_539_209));

@@ -90,7 +90,7 @@ impl<'a> SoughtFailure<'a> {
     /// Whether the case of this incident may show the failure.
     pub(super) fn may_be_incident(&self, error: &ServerError) -> bool {
         self.stored.case.learned.incident == Some(error.key)
-            || error.incident.is_some_and(|kind| signature(self.stored) == Some(kind.signature()))
+            || error.incident.is_some_and(|kind| signature(self.stored) == Some(kind.signature(false)))
     }
 
     /// Removes the faults of the classes that the acceptance of a known case does not cover.

@@ -21,7 +21,7 @@ use std::mem;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use sim::{End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
+use sim::{Claim, End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
 #[cfg(feature = "cli")]
@@ -41,7 +41,6 @@ pub(super) use self::verdict::doubt_spin;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::figure::Figures;
 use crate::run::flaky::TestNews;
-pub use crate::triage::INCIDENT_FAILURE;
 
 /// The different errors of one kind that a run keeps. A server can print a new one for each request.
 const KEPT_MAX: usize = 16;
@@ -205,24 +204,9 @@ impl IncidentKind {
         }
     }
 
-    /// The signature with which the case of such an incident ends, unless it is a failure.
-    pub const fn signature(self) -> &'static str {
-        match self {
-            IncidentKind::Suite => "sim::incident::suite",
-            IncidentKind::RepeatedWrite => "sim::incident::repeated_write",
-            IncidentKind::LostWrite => "sim::incident::lost_write",
-            IncidentKind::HalfDone => "sim::incident::half_done",
-            IncidentKind::Race => "sim::incident::race",
-            IncidentKind::Hang => "sim::incident::hang",
-            IncidentKind::Leak => "sim::incident::leak",
-            IncidentKind::Exit => "sim::incident::exit",
-            IncidentKind::Thread => "sim::incident::thread",
-            IncidentKind::Periodic => "sim::incident::periodic",
-            IncidentKind::Child => "sim::incident::child",
-            IncidentKind::Fatal => "sim::incident::fatal",
-            IncidentKind::Spin => "sim::incident::spin",
-            IncidentKind::Outage => "sim::incident::outage",
-        }
+    /// The signature with which the case of such an incident ends: `sim::race` if it fails, and `sim::incident::race` if it is only listed.
+    pub fn signature(self, fails: bool) -> &'static str {
+        sim::interned(&format!("sim::{}{}", if fails { "" } else { "incident::" }, self.name()))
     }
 
     /// Whether the comparison of an operation with its reference runs shows it.
@@ -241,19 +225,34 @@ impl IncidentKind {
     }
 
     /// Returns the kind with this name.
-    pub(crate) fn named(name: &str) -> Option<IncidentKind> {
+    pub fn named(name: &str) -> Option<IncidentKind> {
         IncidentKind::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
     /// Its name in scenario files and reports.
     pub fn name(self) -> &'static str {
-        &self.signature()[INCIDENT_FAILURE.len() + "::".len()..]
+        match self {
+            IncidentKind::Suite => "suite",
+            IncidentKind::RepeatedWrite => "repeated_write",
+            IncidentKind::LostWrite => "lost_write",
+            IncidentKind::HalfDone => "half_done",
+            IncidentKind::Race => "race",
+            IncidentKind::Hang => "hang",
+            IncidentKind::Leak => "leak",
+            IncidentKind::Exit => "exit",
+            IncidentKind::Thread => "thread",
+            IncidentKind::Periodic => "periodic",
+            IncidentKind::Child => "child",
+            IncidentKind::Fatal => "fatal",
+            IncidentKind::Spin => "spin",
+            IncidentKind::Outage => "outage",
+        }
     }
 }
 
 /// Whether a run with this signature has ended at an incident that is no failure.
 pub(crate) fn is_incident(signature: &str) -> bool {
-    IncidentKind::ALL.iter().any(|kind| kind.signature() == signature)
+    signature.starts_with("sim::incident::")
 }
 
 impl RunErrors {
@@ -370,7 +369,7 @@ impl RunErrors {
     fn causes(&self, violation: &Finding, first_fault: Time, incident: Option<u64>) -> ServerCauses {
         let service = self.failed_service(violation);
         let behind = self.behind(violation, first_fault);
-        let incident = incident.filter(|_| violation.signature.starts_with(INCIDENT_FAILURE));
+        let incident = incident.filter(|_| matches!(violation.claim, Claim::Incident { .. }));
         let incident = incident.map(|key| self.awaited(key).map_or(key, |error| error.key));
         let own_error = behind.filter(|error| self.is_of_failed_service(error, violation)).map(|error| error.key);
         let gap = violation.shortfall().map(|shortfall| shortfall.gap as u64);

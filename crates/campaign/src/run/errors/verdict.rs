@@ -132,7 +132,7 @@ impl Runs<'_> {
 
 /// Takes the verdict from a run that a spin loop has ended, unless its case is that of this incident.
 pub(in crate::run) fn doubt_spin(case: &Case, outcome: &mut Outcome) {
-    if let Some(violation) = outcome.violation().filter(|it| it.signature == IncidentKind::Spin.signature())
+    if let Some(violation) = outcome.violation().filter(|it| it.signature == IncidentKind::Spin.signature(false))
         && case.learned.incident.is_none()
     {
         outcome.end = End::Undecided(violation.message());

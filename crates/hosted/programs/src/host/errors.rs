@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::figure::Figures;
-use campaign::{ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
+use campaign::{ErrorLog, IncidentKind, IncidentRules, ServerError};
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
@@ -365,7 +365,7 @@ pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, 
     if io.case().learned.incident == Some(incident.key) {
         fail(incident, io);
     }
-    sim::fail_with(kind.signature(), sim::Claim::Incident { kind: kind.name(), sentence: incident.sentence })
+    sim::fail_with(kind.signature(false), sim::Claim::Incident { kind: kind.name(), sentence: incident.sentence })
 }
 
 /// The first line decides its key.
@@ -432,8 +432,5 @@ pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
 pub(super) fn fail(error: ServerError, io: &Io<'_, Vocabulary>) -> ! {
     let kind = error.incident.expect("only an incident is awaited");
     let fails = IncidentRules::fails(io.context().get::<IncidentRules>().as_deref(), &error);
-    sim::fail_with(
-        if fails { INCIDENT_FAILURE } else { kind.signature() },
-        sim::Claim::Incident { kind: kind.name(), sentence: error.sentence },
-    )
+    sim::fail_with(kind.signature(fails), sim::Claim::Incident { kind: kind.name(), sentence: error.sentence })
 }

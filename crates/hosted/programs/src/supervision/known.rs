@@ -15,7 +15,7 @@ use super::pattern::TextPattern;
 use crate::host::errors::FinalIncident;
 use crate::vocabulary::Vocabulary;
 
-/// The property by which a known failure silences an incident.
+/// The property by which a known failure silences an incident of any kind.
 const INCIDENT: &str = "incident";
 
 /// The properties that the engine judges in each scenario.
@@ -66,7 +66,7 @@ impl KnownFailure {
     ///
     /// It also needs a [message](Self::message) or an [output](Self::output), or it would hide each further bug of the property.
     /// An assertion needs neither, because its name is its message.
-    /// The property `incident` silences an incident.
+    /// The property `incident` silences an incident of any kind.
     pub fn new(property: &str, reason: &str) -> KnownFailure {
         let (property, reason) = (property_of(property).to_owned(), reason.to_owned());
         let name = String::new();
@@ -98,7 +98,10 @@ impl KnownFailureRule {
 
     /// Whether a finding has its property and its message.
     fn describes(&self, finding: &Finding) -> bool {
-        finding.property() == self.property && self.message.as_ref().is_none_or(|it| it.is_match(&finding.message()))
+        let is_failing_incident =
+            IncidentKind::named(finding.property()).is_some_and(|it| it.signature(true) == finding.signature);
+        (finding.property() == self.property || (self.property == INCIDENT && is_failing_incident))
+            && self.message.as_ref().is_none_or(|it| it.is_match(&finding.message()))
     }
 
     fn has_fault(&self, outcome: &Outcome) -> bool {
@@ -118,7 +121,7 @@ impl KnownFailureRule {
         let has_output = self.output.as_ref().map(|pattern| error.lines.iter().any(|line| pattern.is_match(line)));
         self.has_fault(outcome)
             && self.concerns(error.node)
-            && match self.property == INCIDENT {
+            && match self.property == INCIDENT || error.incident.is_some_and(|kind| kind.name() == self.property) {
                 true => {
                     has_output != Some(false)
                         && self.covers_data(error)
@@ -159,8 +162,13 @@ pub fn needs_pattern(property: &str) -> bool {
 /// Lists the valid properties, unless this is one. `own` are those of the scenario.
 pub fn expected_property(property: &str, own: &[&str]) -> Option<String> {
     let all = [own, &OF_ENGINE].concat();
-    (!all.contains(&property) && !property.starts_with(ASSERTION_PREFIX))
+    (!all.contains(&property) && !is_of_incidents(property) && !property.starts_with(ASSERTION_PREFIX))
         .then(|| format!("one of {} or {ASSERTION_PREFIX}NAME", all.join(", ")))
+}
+
+/// Whether a property stands for all incidents, or for those of one kind.
+pub fn is_of_incidents(property: &str) -> bool {
+    property == INCIDENT || IncidentKind::named(property).is_some()
 }
 
 /// Brings the matches of the patterns `output` and `data` into the outcome of a run.

@@ -53,7 +53,7 @@ pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFail
     }
     let has_pattern = message.is_given || output.is_given || data.is_given;
     data.at.require(
-        !data.is_given || (half == "incident" && !output.is_given),
+        !data.is_given || (known::is_of_incidents(half) && !output.is_given),
         "`property = \"incident\"`, and no `output`",
     )?;
     keys.at.require(has_pattern || !known::needs_pattern(half), "a pattern in `message` or `output`")?;
