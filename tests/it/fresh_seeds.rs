@@ -1,13 +1,11 @@
 //! The scenarios outside of the core under `check()`. `tests/systems` has the others.
 
-use std::sync::Arc;
-
-use campaign::VariantEvents;
+use campaign::with_variant_events;
 use tests::registered;
 
 /// They get as few variants as the scenarios of the core.
 fn check(name: &str) {
-    registered(name).with_constant(Arc::new(VariantEvents(600))).check();
+    with_variant_events(registered(name), 600).check();
 }
 
 #[test]

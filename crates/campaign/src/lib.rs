@@ -90,12 +90,17 @@
 //! | `story` | the report of a failure |
 //! | `runner` | many seeds on several threads |
 //! | `report` | the merged results: failures, incidents, coverage, health, recovery times, behaviours |
-//! | `search` | the interface of a strategy that proposes further cases |
-//! | `points` | what such a search has tried |
 //! | `rows` | text for a terminal, with the tones of its first words |
 //! | `logs` | the lines that the processes of one run print |
-//! | `run` | one run: its case, its inputs, the errors of its servers, its failure, its flaky tests, and the shrinker |
+//! | `run` | one run: its inputs, its incidents, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
+//! | `search` | the interface of a strategy that proposes further cases |
+//! | `points` | what such a search has tried |
+//! | `errors` | the errors of the servers in one run |
+//! | `flaky` | the flaky tests of one run |
+//! | `stored` | a case with its expected result and its origin |
+//! | `real_inputs` | the real files on which runs depend |
+//! | `health_check` | the table of health checks |
 //! | `triage` | whether two failures are the same |
 //! | `promise` | the plain words for each property of Squall |
 //! | `code_coverage` | the lines and functions that a campaign has run |
@@ -118,18 +123,22 @@ pub mod cli;
 pub mod code_coverage;
 mod corpus;
 mod environment;
+mod errors;
 mod exit;
 mod expected;
 mod export;
 pub mod figure;
 mod first_run;
+mod flaky;
 mod halt;
+mod health_check;
 mod logs;
 mod memo;
 mod pipeline;
 mod points;
 mod promise;
 mod quantity;
+mod real_inputs;
 mod report;
 mod rows;
 mod run;
@@ -137,6 +146,7 @@ mod runner;
 mod scenario;
 pub mod search;
 mod secrets;
+mod stored;
 mod story;
 mod template;
 mod triage;
@@ -150,45 +160,46 @@ pub use environment::{
     Base, DEFAULT_SEEDS, Place, STEP_LIMIT, Watchdog, WrongVariable, file, halt_if_abandoned, on_this_machine, outputs,
     parse_seed, shell_line, shell_quoted,
 };
+pub use errors::{
+    DependencyRequest, Doubt, ErrorLog, Excuse, IncidentKind, IncidentRules, OpenConnection, OperationNews, PairReport,
+    PairResult, PairTally, PairToOverlap, Reaction, RequestTimings, Route, RouteEntry, RouteTally, RunErrors,
+    ServerError, TestTally, first_fault, without_faults,
+};
 pub use exit::Exit;
 pub use expected::Expected;
 pub use first_run::{LastLines, first_run};
+pub use flaky::{
+    CalmFailure, CalmTests, EndsAtResult, FailedTest, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews, TestTrail,
+};
 pub use halt::Visit;
+pub use health_check::HealthCheck;
 pub use inert::inert;
 pub use logs::{plain, template as line_template};
-pub use memo::{Memo, SuiteMemo};
+pub use memo::Memo;
 pub use points::{SweptPoint, UntestedValues};
 pub use quantity::Span;
+pub use real_inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use report::flaky::count_tests;
 pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
     Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,
 };
 pub use rows::Rows;
-pub use run::boots;
-pub use run::command::{with_command, with_other_commands};
-pub use run::errors::{
-    DependencyRequest, Doubt, ErrorLog, Excuse, HasHttpLoad, IncidentKind, IncidentRules, OpenConnection,
-    OperationNews, PairReport, PairResult, PairTally, PairToOverlap, Reaction, RequestTimings, Route, RouteEntry,
-    RouteTally, RunErrors, ServerError, TestTally, first_fault, without_faults,
-};
-pub use run::flaky::{
-    CalmFailure, CalmTests, EndsAtResult, FailedTest, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews, TestTrail,
-};
 pub use run::{
-    CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, RealFiles, RealInputs, RunError,
-    SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, refuse_mistake,
+    Failure, FailureClass, ForReport, RunError, SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, boots, refuse_mistake,
 };
-pub use runner::{Campaign, Shard, VariantEvents};
+pub use runner::{Campaign, Shard};
 pub use scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
+pub use scenario::command::{with_command, with_other_commands};
 pub use scenario::judged::{JudgedRun, Reruns, judged_by};
 pub use scenario::{
-    Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Notes, Scenario, refusing_given_seeds,
-    scenario, settled_by,
+    Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, Scenario, refusing_given_seeds, scenario, settled_by,
+    with_baseline_memo, with_incident_rules, with_notes, with_real_inputs, with_search, with_variant_events,
 };
 pub use secrets::{
     MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_given, note_private, note_public,
     note_recorded, note_test, note_variable, private_parts, random_parts, secrets_of_command, secrets_of_variable,
 };
+pub use stored::{CASE_FORMAT, Expect, Found, RealFiles, StoredCase, TestCommand};
 pub use story::Clues;
 pub use triage::{Acceptance, SweptFault};

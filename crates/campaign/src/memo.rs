@@ -26,10 +26,6 @@ struct Shared {
     content: OnceLock<Arc<dyn Any + Send + Sync>>,
 }
 
-/// The constant of a scenario with a suite. It has recorded the calm run before any campaign begins, and has a budget of its own.
-#[derive(Default)]
-pub struct SuiteMemo(pub Memo);
-
 /// What the runs share that confirm the findings in an application. The first one boots anew, and the others resume from its warm-up.
 pub(crate) struct Confirmations {
     pub(crate) memo: Memo,

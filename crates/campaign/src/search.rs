@@ -8,10 +8,9 @@ use std::sync::Arc;
 use sim::sweep::{PointLog, Sweeps};
 use sim::{Action, Case, Expansion, Outcome, Seed, Spec, Time};
 
+use crate::errors::{OperationNews, RequestTimings, ServerError};
 use crate::points::{SweptPoint, UntestedValues};
-use crate::run::StoredCase;
-use crate::run::errors::{OperationNews, RequestTimings, ServerError};
-use crate::scenario::Scenario;
+use crate::stored::StoredCase;
 
 /// How the campaigns of a scenario look for failures. The defaults leave the random seeds as they are, and add nothing.
 pub trait Search: Send + Sync {
@@ -64,8 +63,8 @@ pub trait Planner: Send {
 /// The campaign that a search joins.
 #[derive(Clone, Copy)]
 pub struct Start<'a> {
-    /// Its scenario.
-    pub scenario: &'a Scenario,
+    /// The specification of its scenario.
+    pub spec: &'a Spec,
     /// Its changes to each seed, such as excluded kinds of fault.
     pub expansion: &'a Expansion,
     /// The number of its shard from 0, and the number of shards.
@@ -159,27 +158,7 @@ pub struct Progress {
     pub lacks_writes: bool,
 }
 
-/// Gives a scenario its search, in place of any other.
-pub fn with_search(scenario: Scenario, search: impl Search + 'static) -> Scenario {
-    scenario.with_constant(Arc::new(SearchOfScenario(Box::new(search))))
-}
-
-struct SearchOfScenario(Box<dyn Search>);
-
 /// The search of a scenario that has no other.
-struct RandomSeeds;
+pub(crate) struct RandomSeeds;
 
 impl Search for RandomSeeds {}
-
-impl Scenario {
-    pub(crate) fn search(&self) -> &dyn Search {
-        self.constant_ref::<SearchOfScenario>().map_or(&RandomSeeds, |search| &*search.0)
-    }
-
-    /// Returns the case of a fresh seed.
-    pub(crate) fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
-        let mut case = self.spec().expand(seed, expansion);
-        self.search().adjust(&mut case);
-        case
-    }
-}

@@ -1,13 +1,11 @@
 //! Every scenario of the core under `check()`, with its stored cases and new random seeds.
 
-use std::sync::Arc;
-
 use crate::registered;
-use campaign::VariantEvents;
+use campaign::with_variant_events;
 
 /// All these scenarios run in each `cargo test`, so they get fewer variants than a user's test. `cargo xtask fuzz --time` runs more.
 fn check(name: &str) {
-    registered(name).with_constant(Arc::new(VariantEvents(600))).check();
+    with_variant_events(registered(name), 600).check();
 }
 
 #[test]

@@ -13,12 +13,14 @@ use crate::corpus::{self, CaseStatus};
 use crate::environment::file;
 use crate::environment::wall::Stopwatch;
 use crate::expected::Expected;
+use crate::flaky::CalmTests;
+use crate::health_check::HealthCheck;
 use crate::logs::plain;
 use crate::report::Warning;
-use crate::run::flaky::CalmTests;
-use crate::run::{Expect, Failure, Runs};
-use crate::scenario::{HealthCheck, Scenario};
+use crate::run::{Failure, Runs};
+use crate::scenario::Scenario;
 use crate::secrets::masked;
+use crate::stored::Expect;
 
 impl Context<'_> {
     pub(super) fn accept(&self, arguments: &Accept) -> CommandResult {

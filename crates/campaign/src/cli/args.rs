@@ -13,8 +13,8 @@ use super::change::Changes;
 use super::values::{compact, duration, fault_kind, gap, health_check, moment, reason, shard};
 use crate::environment::settings::count;
 use crate::environment::{Base, parse_seed};
+use crate::health_check::HealthCheck;
 use crate::runner::Shard;
-use crate::scenario::HealthCheck;
 
 const LIMITS: &str = "Limits";
 const SEEDS: &str = "Seeds";

@@ -15,14 +15,15 @@ use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, command_of};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{date, shell_quoted};
+use crate::errors::{RunErrors, ServerError};
 use crate::export::Export;
 use crate::logs::{LogFiles, plain};
 use crate::pipeline::incidents::LISTED_MAX;
-use crate::run::errors::{RunErrors, ServerError};
 use crate::run::failure::with_results;
-use crate::run::{Failure, Found, RunError, Runs, StoredCase};
+use crate::run::{Failure, RunError, Runs};
 use crate::scenario::Scenario;
 use crate::secrets;
+use crate::stored::{Found, StoredCase};
 use crate::story::{FailureReport, ReplayCommand};
 
 /// A longer plan in a file comes from a seed.

@@ -9,8 +9,9 @@ use wildmatch::WildMatch;
 use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, WhichCase};
 use super::{Context, Error};
 use crate::corpus;
-use crate::run::{Runs, StoredCase};
+use crate::run::Runs;
 use crate::scenario::{Scenario, UnknownProperty, named};
+use crate::stored::StoredCase;
 
 /// The maximum edit distance for the suggestion of a similar name.
 const SLIP_MAX: usize = 4;

@@ -11,9 +11,9 @@ use sim::{Case, FileNames, Outcome, Record, RunOptions, Seed};
 use super::args::TraceForm;
 use super::columns::Columns;
 use crate::environment::threads::spawn_in;
+use crate::errors::RunErrors;
 use crate::inert::inert_json;
 use crate::logs::{LogFiles, plain};
-use crate::run::errors::RunErrors;
 use crate::run::{RunError, Runs};
 use crate::secrets::{json_without_values, without_values};
 

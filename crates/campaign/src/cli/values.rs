@@ -5,9 +5,9 @@ use std::time::Duration;
 use sim::{FaultKind, Time};
 
 use crate::expected::Expected;
+use crate::health_check::HealthCheck;
 use crate::report::Warning;
 use crate::runner::Shard;
-use crate::scenario::HealthCheck;
 
 /// Parses a time, in seconds if it has no unit.
 ///

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use super::args::{BRANCHES, View as Arguments};
 use super::{CommandResult, Context, Error, Exit, jobs};
+use crate::run::Runs;
 use crate::run::branches::Search;
-use crate::run::{Runs, StoredCase};
+use crate::stored::StoredCase;
 use crate::view;
 
 impl Context<'_> {

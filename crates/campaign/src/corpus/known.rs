@@ -9,10 +9,11 @@ use sim::Finding;
 use super::similar::similarity;
 use super::{GAPS, Unreadable, list, read};
 use crate::environment::file;
-use crate::run::command::Unrunnable;
-use crate::run::flaky::TestId;
-use crate::run::{Expect, Failure, Runs, StoredCase};
+use crate::flaky::TestId;
+use crate::run::{Failure, Runs};
 use crate::scenario::Scenario;
+use crate::scenario::command::Unrunnable;
+use crate::stored::{Expect, StoredCase};
 use crate::triage::{self, Acceptance, AcceptedCase, FailureKey, SimilarityKey, SuspectedFaults};
 
 /// The reason for each accepted gap of a scenario, by the name of the gap. A gap is no run, so it has no case.

@@ -10,7 +10,8 @@ use super::{CaseStatus, RUSTC, commit, judge};
 use crate::environment::wall::Stopwatch;
 use crate::run::boots::has_suite;
 use crate::run::failure::{fired, reached_labels};
-use crate::run::{Failure, Runs, StoredCase, knobs};
+use crate::run::{Failure, Runs, knobs};
+use crate::stored::StoredCase;
 
 /// The result of a migration.
 pub(crate) enum Migration {

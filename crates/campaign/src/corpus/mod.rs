@@ -35,8 +35,9 @@ pub(crate) use self::known::{KnownGaps, gaps_path, is_known, read_gaps, read_kno
 pub(crate) use self::status::{CaseStatus, judge};
 use crate::environment::outputs::Form;
 use crate::environment::{file, wall};
-use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
+use crate::run::Failure;
 use crate::secrets::{home, masked, masked_json, restored_json};
+use crate::stored::{CASE_FORMAT, Expect, Found, StoredCase};
 use crate::story::FailureReport;
 
 /// The folder for the cases of a scenario's incidents. They are no stored cases, even within a corpus.
@@ -70,7 +71,7 @@ pub fn read(path: &Path) -> Result<StoredCase, Unreadable> {
 
 /// Returns the command that the case in a file holds. A pipe has none, because a second reader would find it empty.
 #[cfg(feature = "cli")]
-pub fn command_of(path: &Path) -> Option<crate::run::TestCommand> {
+pub fn command_of(path: &Path) -> Option<crate::stored::TestCommand> {
     read(Some(path).filter(|path| path.is_file())?).ok()?.command
 }
 

@@ -9,7 +9,8 @@ use super::status::lost;
 use super::store::rank;
 use super::{CaseStatus, judge, list, read};
 use crate::environment::wall::Stopwatch;
-use crate::run::{Failure, Runs, StoredCase};
+use crate::run::{Failure, Runs};
+use crate::stored::StoredCase;
 use crate::triage::FailureKey;
 
 /// The decision about a stored case.

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::run::errors::IncidentKind;
+use crate::errors::IncidentKind;
 
 /// The files of those releases have the kind of the incident beside it, as its identity.
 pub(super) const OLD_SIGNATURE: &str = "sim::incident";

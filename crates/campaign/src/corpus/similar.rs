@@ -1,6 +1,6 @@
 //! The similarity of stored cases.
 
-use crate::run::StoredCase;
+use crate::stored::StoredCase;
 use crate::triage::SimilarityKey;
 
 /// Returns `None` for a case without a recorded failure.

@@ -5,11 +5,12 @@ use sim::{End, Outcome};
 use super::known::shows_another;
 use super::renamed::OLD_SIGNATURE;
 use super::search::records_failure;
-use crate::run::errors::is_incident;
+use crate::errors::is_incident;
+use crate::flaky::CalmTests;
 use crate::run::failure::accepted;
-use crate::run::flaky::CalmTests;
-use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
+use crate::run::{Failure, RunError, Runs};
 use crate::scenario::Scenario;
+use crate::stored::{Expect, StoredCase};
 
 /// The result of a stored case's own run.
 #[derive(Clone, PartialEq, Eq, Debug)]

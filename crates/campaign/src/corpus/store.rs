@@ -12,7 +12,8 @@ use super::similar::similarity;
 use super::{Earlier, is_same_run, list, path, read, with_origin, write};
 use crate::run::ext4::NotOnExt4;
 use crate::run::shrinking::ShrinkLimits;
-use crate::run::{Failure, Runs, StoredCase};
+use crate::run::{Failure, Runs};
+use crate::stored::StoredCase;
 use crate::triage::Similarity;
 
 /// Stores failures of one scenario.

@@ -6,9 +6,8 @@ use sim::{Case, End, NodeId, Record, Remark, RunOptions, Time};
 
 use super::template;
 use super::text::plain;
-use crate::memo::SuiteMemo;
+use crate::errors::{RunErrors, without_faults};
 use crate::run::Runs;
-use crate::run::errors::{RunErrors, without_faults};
 
 /// The lines of a run, by template.
 #[derive(Default)]
@@ -55,8 +54,7 @@ impl Kinds {
         let mut run =
             || runs.run_watched(&calm, RunOptions { trace: Some(&mut forget), ..RunOptions::default() }, None, &|_| {});
         // Most findings of a suite have the same run without faults, and an application can take a minute to boot.
-        let shared = runs.scenario.constant::<SuiteMemo>();
-        match if let Some(memo) = shared { memo.0.run(run) } else { run() } {
+        match if let Some(memo) = &runs.scenario.baseline_memo { memo.run(run) } else { run() } {
             Ok((outcome, errors)) if matches!(outcome.end, End::Passed) => (self, errors),
             _ => Default::default(),
         }

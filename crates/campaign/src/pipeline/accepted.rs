@@ -2,9 +2,10 @@
 
 use super::{Cause, Findings, Pipeline, Problem, StoredResult};
 use crate::corpus::{self, KnownGaps};
+use crate::flaky::CalmTests;
+use crate::health_check::HealthCheck;
 use crate::report::{HEALTH_SEEDS, Report, Warning};
-use crate::run::flaky::CalmTests;
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::Scenario;
 
 impl Pipeline<'_> {
     /// Removes the warnings that the user has accepted, and adds one for each acceptance that this campaign has not needed. Returns the

@@ -6,8 +6,9 @@ use super::Pipeline;
 use super::history::{Evidence, Fixed, History};
 use crate::environment::unless_interrupted;
 use crate::report::Report;
-use crate::run::{Failure, FailureClass, StoredCase};
+use crate::run::{Failure, FailureClass};
 use crate::scenario::Scenario;
+use crate::stored::StoredCase;
 use crate::triage::{self, AlikeFailures, FailedRunKey, FailureKey};
 
 /// A finding before it is shrunk and stored.

@@ -8,7 +8,8 @@ use sim::Seed;
 use sim::sweep::is_variant;
 
 use crate::report::silence::RULE_OF_THREE;
-use crate::run::{Expect, Failure, StoredCase};
+use crate::run::Failure;
+use crate::stored::{Expect, StoredCase};
 use crate::triage::{FailureKey, Similarity, Trigger};
 
 /// The history of a failure. Each report passes it on to the next campaign.

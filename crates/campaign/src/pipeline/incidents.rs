@@ -10,11 +10,11 @@ use std::time::Duration;
 use super::Pipeline;
 use crate::corpus;
 use crate::environment::{Place, unless_interrupted, within};
+use crate::errors::{BaselineErrors, IncidentKind, IncidentRules, ServerError};
 use crate::logs::plain;
 use crate::report::Report;
 use crate::report::incidents::{Control, Incidents, Seen, within_quota};
 use crate::run::Runs;
-use crate::run::errors::{BaselineErrors, IncidentKind, IncidentRules, ServerError};
 use crate::scenario::Scenario;
 
 /// The number of incidents that a summary lists.
@@ -66,8 +66,7 @@ impl Announcer<'_> {
     pub(super) fn hear(&self, incidents: &Incidents, time: Duration) {
         let Runs { scenario, watchdog } = self.runs;
         // Such an incident gets the line of a failure.
-        let rules = scenario.constant::<IncidentRules>();
-        let new = self.state().claim(incidents, rules.as_deref());
+        let new = self.state().claim(incidents, scenario.incident_rules.as_deref());
         let latest = new.iter().filter(|seen| seen.error.quota().is_none()).max_by_key(|seen| seen.control_until());
         let usual = latest.map_or(Some(BaselineErrors::default()), |latest| self.usual_errors(latest, time));
         let confirmed = self.state().confirm(new, usual.as_ref());

@@ -59,12 +59,13 @@ pub(crate) use self::unfit::{Unfit, catches_panics};
 use crate::corpus::{self, KnownGaps};
 use crate::environment::cores::Cores;
 use crate::environment::{Place, Watchdog};
+use crate::flaky::CalmTests;
+use crate::health_check::HealthCheck;
 use crate::report::{Failed, HarnessError, Report, Warning};
 use crate::run::Runs;
-use crate::run::flaky::CalmTests;
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::Campaign;
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::Scenario;
 use crate::story::ReplayCommand;
 
 /// The settings of a campaign over several scenarios.
@@ -285,8 +286,9 @@ impl ScenarioResult<'_> {
         let incidents = &self.report.incidents;
         let of_tests = self.scenario.constant::<CalmTests>().map(|calm| calm.notes(&self.report)).unwrap_or_default();
         self.scenario
-            .notes()
-            .into_iter()
+            .notes
+            .iter()
+            .cloned()
             .chain(of_tests)
             .chain(incidents.tests.lines())
             .chain(incidents.routes.line())

@@ -9,9 +9,10 @@ use super::shards::ShardFault;
 use super::{HandledFailure, Pipeline, Rules, ScenarioResult};
 use crate::corpus::Unreadable;
 use crate::environment::Base;
+use crate::health_check::{Basis, HealthCheck};
 use crate::report::{GoalState, GoalTotal, Undecided, Warning};
 use crate::run::RunError;
-use crate::scenario::{Basis, HealthCheck, Scenario};
+use crate::scenario::Scenario;
 
 /// Another reason than a failure why a scenario has not passed, such as a stale case.
 pub(crate) struct Problem {

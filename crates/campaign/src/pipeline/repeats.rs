@@ -6,10 +6,11 @@ use sim::{Case, Digest, FileNames, Record};
 
 use super::Pipeline;
 use crate::environment::unless_interrupted;
+use crate::flaky::CalmTests;
+use crate::health_check::HealthCheck;
 use crate::report::{Report, Warning};
 use crate::run::Runs;
-use crate::run::flaky::CalmTests;
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::Scenario;
 
 /// Keeps the cost at 5 %, apart from the first repeat.
 const SEEDS_PER_REPEAT: u64 = 20;

@@ -14,14 +14,14 @@ use super::provisional::Provisional;
 use super::{Findings, Pipeline, Rules, share};
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
+use crate::health_check::HealthCheck;
 use crate::logs::plain;
 use crate::quantity::{Quantity, Span, in_words};
 use crate::report::{Report, Warning};
 use crate::run::Failure;
 use crate::run::boots::has_suite;
-use crate::run::errors::IncidentRules;
 use crate::runner::{Campaign, Control};
-use crate::scenario::{CoverageGoal, HealthCheck, Scenario};
+use crate::scenario::{CoverageGoal, Scenario};
 use crate::triage::ALIKE_MAX;
 
 /// What the user has said about the sweep.
@@ -42,7 +42,7 @@ impl Sweeping {
             (Sweeps::Always, _) | (_, Sweeping::On) | (Sweeps::WithinTime, Sweeping::ByDefault) => true,
             // Random faults seldom hit the few requests of a test.
             (Sweeps::WithinTime, Sweeping::IfAsked) => {
-                has_suite(scenario.spec()) || !IncidentRules::needing_sweep(scenario).is_empty()
+                has_suite(scenario.spec()) || !scenario.incidents_needing_sweep().is_empty()
             }
             (Sweeps::OnRequest, _) => false,
         }
@@ -166,7 +166,7 @@ impl Pipeline<'_> {
 
     /// Returns the warning about the checks that a scenario asks for, and that a campaign without a sweep never starts.
     pub(super) fn unstarted_checks(&self, scenario: &Scenario, report: &Report) -> Option<Warning> {
-        let kinds = IncidentRules::needing_sweep(scenario);
+        let kinds = scenario.incidents_needing_sweep();
         let is_unstarted = !kinds.is_empty() && report.health_data.has_faults && !self.sweeping.applies(scenario);
         is_unstarted.then(|| {
             let kinds = in_words(&Vec::from_iter(kinds.iter().map(|kind| format!("`{}`", kind.name()))));

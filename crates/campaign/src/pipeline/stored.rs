@@ -15,9 +15,10 @@ use crate::corpus::search::{ACCEPTED, FoundAgain, PassedCase, Search, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
+use crate::run::Failure;
 use crate::run::failure::accepted;
-use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
+use crate::stored::{Expect, StoredCase};
 
 /// A quick round has no `--time`. Its searches may take the time of the round, divided by this number.
 const QUICK_SHARE: u32 = 4;

@@ -3,13 +3,14 @@
 use sim::UNREAD;
 use sim::labels::{PASSED_LABEL, UNTESTED_SYNCS};
 
+use crate::errors::JudgedWrites;
+use crate::flaky::{CalmFailure, CalmTests};
+use crate::health_check::HealthCheck;
 use crate::promise::judges_data;
 use crate::quantity::counted;
 use crate::report::gaps::SEEDS_MIN;
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Warning};
-use crate::run::errors::JudgedWrites;
-use crate::run::flaky::{CalmFailure, CalmTests};
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::Scenario;
 
 /// In a short campaign, the first few faults may be beyond judgement by chance.
 const UNJUDGED_MIN: u64 = 16;

@@ -4,7 +4,7 @@ use sim::labels::{DELAYS_LABEL, PASSED_LABEL};
 use sim::{Outcome, interned};
 
 use super::{Failed, Report};
-use crate::run::flaky::{CalmFailure, CalmTests, TestId};
+use crate::flaky::{CalmFailure, CalmTests, TestId};
 
 /// Adds the figures of a run to its outcome. The `recovered` tests have passed, although they fail without delays.
 pub fn count_tests(passed: usize, delays: usize, recovered: impl Iterator<Item = TestId>, outcome: &mut Outcome) {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use sim::{FaultClass, FaultKind, Gap, Outcome, Spec};
 
 use super::Warning;
-use crate::scenario::HealthCheck;
+use crate::health_check::HealthCheck;
 
 /// Chance can leave a few seeds of a good scenario without work.
 pub(crate) const SEEDS_MIN: u64 = 5;

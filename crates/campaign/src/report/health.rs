@@ -7,11 +7,12 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome, prescribes_faults};
 
+use crate::health_check::HealthCheck;
 use crate::quantity::Quantity;
 use crate::report::gaps::{self, Gaps, SEEDS_MIN};
 use crate::report::ignored::Ignored;
 use crate::report::{FaultTotal, Report, Unrecoverable, Warning};
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::Scenario;
 
 /// The minimum number of seeds for health checks.
 pub const HEALTH_SEEDS: u64 = 100;

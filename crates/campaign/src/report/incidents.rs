@@ -6,11 +6,9 @@ use std::mem;
 use serde::{Deserialize, Serialize};
 use sim::{Case, ItemOutcome, Outcome, Seed, Time, is_disturbance};
 
-use crate::run::errors::{
-    BaselineErrors, IncidentRules, PairTally, RouteTally, RunErrors, ServerError, TestTally, first_fault,
-};
-use crate::run::{RealFiles, StoredCase};
+use crate::errors::{BaselineErrors, PairTally, RouteTally, RunErrors, ServerError, TestTally, first_fault};
 use crate::scenario::Scenario;
+use crate::stored::{RealFiles, StoredCase};
 
 /// The most incidents that a report keeps. A server can print a new error for each request.
 const KEPT_MAX: usize = 32;
@@ -87,7 +85,7 @@ impl Incidents {
             let (plan, plan_time) = (plan.into_iter().map(|(_, item)| item).collect(), outcome.plan_time(error.time));
             // A known failure can silence the quoted incident alone.
             let mut error = error.clone();
-            error.stands_for.take_if(|quoted| IncidentRules::knows(scenario, quoted, outcome));
+            error.stands_for.take_if(|quoted| scenario.knows_incident(quoted, outcome));
             Seen {
                 error,
                 runs: 1,

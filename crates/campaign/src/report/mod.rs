@@ -41,8 +41,9 @@ pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
 pub use self::warning::Warning;
+use crate::health_check::HealthCheck;
 use crate::run::Failure;
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::Scenario;
 use crate::search::{Proposal, Survey};
 use crate::triage::Acceptance;
 

@@ -14,7 +14,7 @@ use super::incidents::Incidents;
 use super::median_seed::SeedFigures;
 use super::swept::Swept;
 use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
-use crate::run::StoredCase;
+use crate::stored::StoredCase;
 
 /// The results of one shard for one scenario. [`Campaign::merge`](crate::Campaign::merge) adds them up. Only the same version of this crate
 /// can read the serialized form.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::GoalTotal;
-use crate::scenario::HealthCheck;
+use crate::health_check::HealthCheck;
 use crate::secrets::masked_for_key;
 use crate::triage::words::{concealed, is_same};
 

@@ -4,13 +4,13 @@
 //! long one each of many shards has several seeds for a boot.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use sim::knobs::SUITE_MS;
 use sim::{Case, Seed, Spec};
 
 use crate::environment::Base;
-use crate::memo::{Memo, SuiteMemo};
+use crate::memo::Memo;
 
 /// The boots that are in use: that of this round and that of the next.
 const KEPT: u64 = 2;
@@ -52,12 +52,12 @@ pub(crate) struct Boots {
     memos: Mutex<BTreeMap<u64, Memo>>,
     /// The variants of a sweep share more than the warm-up with their seeds, and may start after the first seeds of the next round.
     sweeps: bool,
-    of_suite: Option<Arc<SuiteMemo>>,
+    of_baseline: Option<Memo>,
 }
 
 impl Boots {
-    pub(crate) fn new(sweeps: bool, of_suite: Option<Arc<SuiteMemo>>) -> Boots {
-        Boots { memos: Mutex::default(), sweeps, of_suite }
+    pub(crate) fn new(sweeps: bool, of_baseline: Option<Memo>) -> Boots {
+        Boots { memos: Mutex::default(), sweeps, of_baseline }
     }
 
     /// Returns the memo for the seed at an index. Those of earlier rounds end with their last run.
@@ -69,9 +69,9 @@ impl Boots {
 
     /// Returns the memo for a run of the sweep: the one that has recorded its base, or else the latest one.
     pub(crate) fn memo_of_variant(&self, case: &Case, index: u64) -> Memo {
-        if let Some(of_suite) = self.of_suite.as_ref().filter(|_| case.mode.is_calm) {
+        if let Some(of_baseline) = self.of_baseline.as_ref().filter(|_| case.mode.is_calm) {
             let is_shared = case.plan.items.is_empty() && case.mode.overlap.is_none();
-            return if is_shared { of_suite.0.clone() } else { of_suite.0.without_recording() };
+            return if is_shared { of_baseline.clone() } else { of_baseline.without_recording() };
         }
         let memos = self.memos();
         let known = memos.get(&boot_of(index)).or(memos.values().next_back()).cloned();

@@ -7,7 +7,7 @@ use sim::{
 
 use super::Runs;
 use super::failure::Failure;
-use super::stored::StoredCase;
+use crate::stored::StoredCase;
 
 const ALL_PPM: u64 = 1_000_000;
 

@@ -10,15 +10,15 @@ use sim::{
     Time, is_hosted,
 };
 
-use super::errors::{IncidentKind, RunErrors, ServerError, is_incident};
-use super::flaky::{CalmTests, TestId, TestNews, TestTrail};
-use super::stored::{Expect, StoredCase};
-use super::{RealInputs, RunError, Runs};
+use super::{RunError, Runs};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
+use crate::errors::{IncidentKind, RunErrors, ServerError, is_incident};
 use crate::figure::Figures;
+use crate::flaky::{CalmTests, TestId, TestNews, TestTrail};
 use crate::promise;
 use crate::scenario::{DIVERGENCE, Scenario};
+use crate::stored::{Expect, StoredCase};
 use crate::triage::{self, Acceptance, FailedRunKey, FailureKey, GroupKey, Similarity, SuspectedFaults, SweptFault};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
@@ -314,7 +314,7 @@ impl Failure {
         }
         let second = format!("the second {} with digest {}", shown.map_or("nothing,", String::as_str), again.digest);
         // `twin` finds nothing if somebody has installed a package between the two runs.
-        let has_settled = runs.scenario.constant::<RealInputs>().is_some()
+        let has_settled = runs.scenario.real_inputs.is_some()
             && unless_interrupted(|| runs.run(&self.stored.case))
                 .is_some_and(|third| third.is_ok_and(|third| third.digest == again.digest));
         (self.diverged(&second, if has_settled { FILE_HINT } else { TWIN_HINT }), Some(rerun))

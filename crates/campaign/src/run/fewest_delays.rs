@@ -14,10 +14,11 @@ use sim::knobs::MAX_STALL_NS;
 use sim::{Case, DelayAmount, Outcome, RunOptions};
 
 use super::fewest_tests::{self, Delays};
-use super::flaky::{EndsAtResult, ListedDelay, TestTrail, variation};
-use super::{Failure, Runs, StoredCase};
+use super::{Failure, Runs};
 use crate::environment::{unless_slow, within};
+use crate::flaky::{EndsAtResult, ListedDelay, TestTrail, variation};
 use crate::memo::Memo;
+use crate::stored::StoredCase;
 
 /// The search for the time of a delay ends within this fraction of it.
 const PRECISION: u64 = 8;

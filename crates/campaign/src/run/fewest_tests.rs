@@ -1,6 +1,6 @@
 //! Finds the few tests that must run for one of them to fail. Mostly that is the test alone, so each further run is cheap.
 
-use super::flaky::{FailedTest, ListedDelay, TestTrail};
+use crate::flaky::{FailedTest, ListedDelay, TestTrail};
 
 /// The runs with new delays that a test gets alone. In a fresh process, its old delays may fall on other places.
 const VARIATIONS: u64 = 48;
@@ -45,8 +45,8 @@ pub(super) fn fewest(
 
 #[cfg(test)]
 mod tests {
-    use super::super::flaky::TestId;
     use super::*;
+    use crate::flaky::TestId;
 
     /// The last of 1,000 tests has failed, and perhaps the first one.
     fn search(has_first_failed: bool, needs: &[&str]) -> (Option<Vec<String>>, usize) {

@@ -2,71 +2,24 @@
 //!
 //! Only the run that confirms or saves a case lists them, so other runs pay nothing.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::PoisonError;
 
 use sim::{Case, Outcome};
 
-use super::stored::RealFiles;
-use super::{Runs, StoredCase};
+use super::Runs;
 use crate::memo::Confirmations;
+use crate::real_inputs::{CONTENT_MARK, READ, TIMED_BITS};
 use crate::scenario::Scenario;
+use crate::stored::{RealFiles, StoredCase};
 
 /// The most files that a warning names.
 const NAMED_MAX: usize = 5;
 
-/// The low bits of a fingerprint also depend on the modification time. Without [`CONTENT_MARK`], no other bit counts.
-pub const TIMED_BITS: u32 = 24;
-
-/// Marks a fingerprint whose bits above [`TIMED_BITS`] depend on the content alone.
-pub const CONTENT_MARK: u64 = 1 << 48;
-
-thread_local! {
-    /// The paths so far, if the run of this thread lists them.
-    static READ: RefCell<Option<BTreeSet<String>>> = const { RefCell::new(None) };
-}
-
-/// The [constant](crate::Scenario::with_constant) of a scenario whose runs read real files.
-pub struct RealInputs {
-    /// By the name of the file, because another machine may have it in another folder.
-    versions: BTreeMap<String, u64>,
-    /// A campaign can judge a case several times.
-    warned: Mutex<BTreeSet<String>>,
-    select: Box<Select>,
-    fingerprint: Box<Fingerprint>,
-}
-
-type Select = dyn Fn(BTreeSet<String>) -> Vec<String> + Send + Sync;
-type Fingerprint = dyn Fn(&str) -> u64 + Send + Sync;
-
-impl RealInputs {
-    /// `versions` has the hashes of the executables, their libraries and the copied files.
-    ///
-    /// `select` turns the paths of a run into the names for its case. `fingerprint` takes such a name, and returns 0 for a missing file.
-    pub fn new(
-        versions: BTreeMap<String, u64>,
-        select: impl Fn(BTreeSet<String>) -> Vec<String> + Send + Sync + 'static,
-        fingerprint: impl Fn(&str) -> u64 + Send + Sync + 'static,
-    ) -> RealInputs {
-        RealInputs { versions, warned: Mutex::default(), select: Box::new(select), fingerprint: Box::new(fingerprint) }
-    }
-
-    /// Whether the run of this thread lists the files that it reads.
-    pub fn are_listed() -> bool {
-        READ.with_borrow(Option::is_some)
-    }
-
-    /// Adds a path to that list.
-    pub fn add(path: String) {
-        READ.with_borrow_mut(|read| read.as_mut().map(|read| read.insert(path)));
-    }
-}
-
 impl RealFiles {
     /// Returns those that each run of a scenario uses.
     pub(crate) fn of(scenario: &Scenario) -> RealFiles {
-        let versions = scenario.constant::<RealInputs>().map(|real| real.versions.clone());
+        let versions = scenario.real_inputs.as_ref().map(|real| real.versions.clone());
         RealFiles { versions: versions.unwrap_or_default(), inputs: BTreeMap::new() }
     }
 }
@@ -85,7 +38,7 @@ impl Runs<'_> {
     }
 
     fn with_fingerprints<T>(&self, known: &mut BTreeMap<String, u64>, run: impl FnOnce() -> T) -> (T, RealFiles) {
-        let Some(real) = self.scenario.constant::<RealInputs>() else { return (run(), RealFiles::default()) };
+        let Some(real) = &self.scenario.real_inputs else { return (run(), RealFiles::default()) };
         READ.set(Some(BTreeSet::new()));
         let outcome = run();
         let names = (real.select)(READ.take().unwrap_or_default());
@@ -95,7 +48,7 @@ impl Runs<'_> {
 
     /// Prints a line if a case was stored with other executables, libraries or copied files.
     pub(crate) fn warn_of_versions(&self, StoredCase { case, files, .. }: &StoredCase) {
-        let Some(real) = self.scenario.constant::<RealInputs>() else { return };
+        let Some(real) = &self.scenario.real_inputs else { return };
         let changed = files.versions.iter().filter(|(name, hash)| real.versions.get(*name) != Some(hash));
         let others = Vec::from_iter(changed.map(|(name, _)| name));
         let Case { scenario, seed, .. } = case;
@@ -110,7 +63,7 @@ impl Runs<'_> {
     /// Describes each real file that has changed since a case was stored. A checkout touches each file, so the modification times
     /// count only if nothing else has changed.
     pub(crate) fn changed_inputs(&self, files: &RealFiles) -> Vec<String> {
-        let Some(inputs) = self.scenario.constant::<RealInputs>() else { return Vec::new() };
+        let Some(inputs) = &self.scenario.real_inputs else { return Vec::new() };
         let (mut changed, mut touched) = (Vec::new(), Vec::new());
         for (name, &then) in &files.inputs {
             let (now, has_content) = ((inputs.fingerprint)(name), then & CONTENT_MARK != 0);

@@ -2,18 +2,15 @@
 
 pub mod boots;
 pub(crate) mod branches;
-pub(crate) mod command;
-pub(crate) mod errors;
 pub(crate) mod ext4;
 pub(crate) mod failure;
 mod fewest_delays;
 mod fewest_tests;
-pub(crate) mod flaky;
+mod incidents;
 mod inputs;
 pub(crate) mod knobs;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
-mod stored;
 
 use std::any::Any;
 use std::io::{self, Write};
@@ -30,16 +27,13 @@ use sim::{
     is_hosted,
 };
 
-pub use self::command::TestCommand;
-use self::errors::{ErrorLog, RunErrors, first_fault};
 use self::failure::accepted;
 pub use self::failure::{Failure, FailureClass};
-pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
-pub use self::stored::{CASE_FORMAT, Expect, Found, RealFiles, StoredCase};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
-use crate::memo::SuiteMemo;
+use crate::errors::{ErrorLog, RunErrors, doubt_spin, first_fault};
 use crate::scenario::Scenario;
+use crate::stored::StoredCase;
 use crate::triage::SweptFault;
 
 /// Runs cases of one scenario.
@@ -143,10 +137,10 @@ impl Runs<'_> {
         Ok((self.run_traced(case, &mut |record| records.push(record.clone()))?, records))
     }
 
-    /// Makes the run of a case. If that begins as the calm run of a suite does, it resumes from there: a boot can take a minute.
+    /// Makes the run of a case. If that begins as the baseline of the scenario does, it resumes from there: a boot can take a minute.
     pub(crate) fn resuming<T>(&self, case: &Case, mut run: impl FnMut() -> T) -> T {
-        match self.scenario.constant::<SuiteMemo>().filter(|_| case.mode.is_calm) {
-            Some(memo) => memo.0.lent().run(run),
+        match self.scenario.baseline_memo.as_ref().filter(|_| case.mode.is_calm) {
+            Some(memo) => memo.lent().run(run),
             None => run(),
         }
     }
@@ -277,7 +271,7 @@ impl Runs<'_> {
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             watch.iter().for_each(|watch| watch.halted());
         }
-        errors::doubt_spin(case, &mut outcome);
+        doubt_spin(case, &mut outcome);
         let mut errors = log.map(|log| log.take()).unwrap_or_default();
         if errors.are_watched() && !errors.test_news.has_failed {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);

@@ -11,14 +11,13 @@ use sim::{End, Outcome};
 
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass, accepted};
-use super::stored::StoredCase;
 use super::{RunError, Runs, fewest_delays};
-use crate::environment::Settings;
 use crate::environment::progress::Phase;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
-use crate::environment::{unless_slow, within};
+use crate::environment::{Settings, unless_slow, within};
 use crate::memo::Memo;
+use crate::stored::StoredCase;
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]

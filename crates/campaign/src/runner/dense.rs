@@ -14,9 +14,7 @@ use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 
 /// The most events for each seed that the variants with dense faults get. Those with held messages get twice as many. So a slow test
-/// gets little slower. A constant of the scenario replaces the default.
-pub struct VariantEvents(pub u64);
-
+/// gets little slower. A scenario can [replace it](crate::with_variant_events).
 const EVENTS_PER_SEED_MAX: u64 = 2_500;
 
 /// The most variants with dense faults for each seed, however few events they have.
@@ -38,7 +36,7 @@ impl Campaign {
                     .all(|goal| !matches!(goal.state, GoalState::Missed | GoalState::Undetermined))
         };
         let mut report = self.run_with(scenario, Control { ends_early: &ends_early, ..control });
-        let events_max = report.seeds * scenario.constant::<VariantEvents>().map_or(EVENTS_PER_SEED_MAX, |it| it.0);
+        let events_max = report.seeds * scenario.variant_events.unwrap_or(EVENTS_PER_SEED_MAX);
         // No kind gets more events than all runs before it, so it at most doubles the time. Restarts make the events of the second kind dearer.
         let mut spent = report.events;
         for (left, attack) in (1..=attacks.len() as u32).rev().zip(attacks) {

@@ -29,20 +29,21 @@ use sim::dense::Cues;
 use sim::sweep::{PointLog, is_variant};
 use sim::{Case, Expansion, RunOptions, Seed};
 
-pub use self::dense::VariantEvents;
 use self::queue::Queue;
 pub use self::shard::Shard;
 use self::worker::Worker;
 use crate::environment::cores::Cores;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
+use crate::health_check::HealthCheck;
 use crate::points::SweptPoint;
 use crate::report::incidents::Incidents;
 use crate::report::{Failed, Report, Run};
 use crate::run::boots::{self, Boots};
-use crate::run::{Failure, RunError, Runs, StoredCase};
-use crate::scenario::{HealthCheck, Scenario};
+use crate::run::{Failure, RunError, Runs};
+use crate::scenario::Scenario;
 use crate::search::{Scope, Start, Survey};
+use crate::stored::StoredCase;
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -164,15 +165,20 @@ impl Campaign {
         let ends = |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
         let Shard { first, of } = self.shard;
         let scope = control.focus.map_or(if self.is_quick { Scope::Quick } else { Scope::Whole }, Scope::FaultOf);
-        let start =
-            Start { scenario, expansion: &self.expansion, shard: (first, of), previous: control.swept_before, scope };
+        let start = Start {
+            spec: scenario.spec(),
+            expansion: &self.expansion,
+            shard: (first, of),
+            previous: control.swept_before,
+            scope,
+        };
         let mut planner = control.sweeps.then(|| scenario.search().begin(start)).flatten();
         let baselines = planner.as_mut().map(|planner| self.baselines(scenario, &mut **planner)).unwrap_or_default();
         let (sweeps, ended) = (planner.is_some(), Condvar::new());
         let queue = Mutex::new(Queue::new(self, planner, baselines, &ends, self.empty_report(scenario)));
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
-        let boots = Boots::new(sweeps, scenario.constant());
+        let boots = Boots::new(sweeps, scenario.baseline_memo.clone());
         let witness = OnceLock::new();
         Worker {
             campaign: self,

@@ -1,6 +1,6 @@
 //! Expectations of campaigns: coverage goals, exemptions and expected failures.
 
-use super::HealthCheck;
+use crate::health_check::HealthCheck;
 
 /// The requirements of a scenario for its campaigns. They do not change any run.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 use sim::{Case, CaseError, Outcome, Probe, RunContext, RunOptions};
 
 use super::{Run, Scenario};
-use crate::memo::{Memo, SuiteMemo};
+use crate::memo::Memo;
 
 /// Makes runs that the caller of the judged run does not see. They have neither its trace nor its constants.
 pub struct Reruns<'a> {
@@ -14,6 +14,7 @@ pub struct Reruns<'a> {
     /// The constants of the scenario, and those of the judged run.
     plain: &'a RunContext,
     judged: &'a RunContext,
+    baseline_memo: Option<&'a Memo>,
     pulse: Option<&'a AtomicU64>,
     ends_at_heal: bool,
 }
@@ -21,15 +22,21 @@ pub struct Reruns<'a> {
 /// Makes the judged run itself, with further constants.
 pub type JudgedRun<'a> = dyn FnMut(&dyn Fn(&mut RunContext)) -> Result<Outcome, CaseError> + 'a;
 
-/// Lets a function make each run of a scenario, and correct its outcome. The scenario must have all its constants.
+/// Lets a function make each run of a scenario, and correct its outcome. The scenario must have all its constants, and the memo of its baseline.
 pub fn judged_by(
     scenario: Scenario,
     judge: impl Fn(&Case, &Reruns<'_>, &mut JudgedRun<'_>) -> Result<Outcome, CaseError> + Send + Sync + 'static,
 ) -> Scenario {
-    let (inner, plain) = (scenario.run, scenario.context.clone());
+    let (inner, plain, baseline_memo) = (scenario.run, scenario.context.clone(), scenario.baseline_memo.clone());
     let run: Box<Run> = Box::new(move |judged, case, options, mut show| {
-        let reruns =
-            Reruns { run: &*inner, plain: &plain, judged, pulse: options.pulse, ends_at_heal: options.until_heal };
+        let reruns = Reruns {
+            run: &*inner,
+            plain: &plain,
+            judged,
+            baseline_memo: baseline_memo.as_ref(),
+            pulse: options.pulse,
+            ends_at_heal: options.until_heal,
+        };
         judge(case, &reruns, &mut |add| {
             let mut context = judged.clone();
             add(&mut context);
@@ -54,7 +61,7 @@ impl Reruns<'_> {
 
     /// Lets some runs resume from earlier ones, also in a replay. `records` says whether later ones resume from them.
     pub fn share<T>(&self, records: bool, runs: impl FnMut() -> T) -> T {
-        Memo::share(self.constant::<SuiteMemo>().as_deref().map(|it| &it.0), records, runs)
+        Memo::share(self.baseline_memo, records, runs)
     }
 
     /// Returns a constant of the judged run, such as a log that its caller reads.

@@ -4,13 +4,13 @@
 //! |---|---|
 //! | here | the finished scenario |
 //! | `builder` | the scenario builder |
+//! | `command` | the scenario for the command of a stored case |
 //! | `expectations` | coverage goals and expected failures |
-//! | `health_check` | the table of health checks |
 //! | `judged` | a verdict that needs control runs |
 
 pub(crate) mod builder;
+pub(crate) mod command;
 mod expectations;
-mod health_check;
 pub(crate) mod judged;
 #[cfg(test)]
 pub(crate) mod silence;
@@ -20,15 +20,18 @@ use std::sync::{Arc, LazyLock, RwLock};
 use std::time::Duration;
 
 use sim::file_system::ShowDisk;
-use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec, property_of};
+use sim::{ASSERTION_PREFIX, Case, CaseError, Expansion, Outcome, RunContext, RunOptions, Seed, Spec, property_of};
 
 pub use self::builder::{Builder, scenario};
+use self::command::OtherCommands;
 pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations};
-pub(crate) use self::health_check::Basis;
-pub use self::health_check::HealthCheck;
 use crate::code_coverage::Measure;
+use crate::errors::IncidentRules;
 use crate::expected::Expected;
-use crate::memo::Confirmations;
+use crate::memo::{Confirmations, Memo};
+use crate::real_inputs::RealInputs;
+use crate::search::Search;
+use crate::stored::TestCommand;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
@@ -43,6 +46,16 @@ pub struct Scenario {
     signatures: Vec<String>,
     ignored_settings: Vec<String>,
     context: RunContext,
+    search: Box<dyn Search>,
+    pub(crate) incident_rules: Option<Arc<IncidentRules>>,
+    pub(crate) real_inputs: Option<RealInputs>,
+    /// The command that its cases hold, with placeholders.
+    command: Option<TestCommand>,
+    other_commands: Option<OtherCommands>,
+    #[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only commands print a summary"))]
+    pub(crate) notes: Vec<String>,
+    pub(crate) baseline_memo: Option<Memo>,
+    pub(crate) variant_events: Option<u64>,
     run: Box<Run>,
     pub(crate) measure: Option<Measure>,
     accept: Option<Box<Accept>>,
@@ -68,9 +81,6 @@ type Run = dyn Fn(&RunContext, &Case, &mut RunOptions<'_>, Option<&mut ShowDisk<
     + Send
     + Sync;
 
-/// The constant of a scenario with the lines that each summary prints for it, such as the settings that it has got by default.
-pub struct Notes(pub Vec<String>);
-
 impl Scenario {
     /// Returns the name.
     pub fn name(&self) -> &str {
@@ -85,6 +95,17 @@ impl Scenario {
     /// Returns the signatures of all properties, such as `raft::log_matching`.
     pub fn signatures(&self) -> &[String] {
         &self.signatures
+    }
+
+    pub(crate) fn search(&self) -> &dyn Search {
+        &*self.search
+    }
+
+    /// Returns the case of a fresh seed.
+    pub(crate) fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
+        let mut case = self.spec.expand(seed, expansion);
+        self.search.adjust(&mut case);
+        case
     }
 
     /// Returns a sentence for each setting that no run can use.
@@ -103,17 +124,6 @@ impl Scenario {
     /// Returns its [constant](Self::with_constant) of this type.
     pub(crate) fn constant<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
         self.context.get()
-    }
-
-    /// Returns the same without a further owner.
-    #[doc(hidden)]
-    pub fn constant_ref<T: 'static>(&self) -> Option<&T> {
-        self.context.get_ref()
-    }
-
-    #[cfg(feature = "cli")]
-    pub(crate) fn notes(&self) -> Vec<String> {
-        self.constant::<Notes>().map_or_else(Vec::new, |notes| notes.0.clone())
     }
 
     /// Lets `--coverage` measure the executables of this scenario.
@@ -190,6 +200,36 @@ impl Scenario {
         add(&mut context);
         (self.run)(&context, case, options, show)
     }
+}
+
+/// Gives a scenario its search, in place of any other.
+pub fn with_search(scenario: Scenario, search: impl Search + 'static) -> Scenario {
+    Scenario { search: Box::new(search), ..scenario }
+}
+
+/// Tells which further incidents fail a scenario, and which ones it knows.
+pub fn with_incident_rules(scenario: Scenario, rules: Arc<IncidentRules>) -> Scenario {
+    Scenario { incident_rules: Some(rules), ..scenario }
+}
+
+/// Lets the cases of a scenario record the real files that their runs read.
+pub fn with_real_inputs(scenario: Scenario, inputs: RealInputs) -> Scenario {
+    Scenario { real_inputs: Some(inputs), ..scenario }
+}
+
+/// Lets each summary print these lines for a scenario, such as the settings that it has got by default.
+pub fn with_notes(scenario: Scenario, notes: Vec<String>) -> Scenario {
+    Scenario { notes, ..scenario }
+}
+
+/// Lets runs resume from the run without faults that this memo has recorded, before any campaign and with a budget of its own.
+pub fn with_baseline_memo(scenario: Scenario, memo: Memo) -> Scenario {
+    Scenario { baseline_memo: Some(memo), ..scenario }
+}
+
+/// Sets the most events for each seed that the dense variants of a scenario get.
+pub fn with_variant_events(scenario: Scenario, events_per_seed: u64) -> Scenario {
+    Scenario { variant_events: Some(events_per_seed), ..scenario }
 }
 
 /// Lets `try_check` and `run_seed` refuse a scenario, for this reason.

@@ -2,7 +2,7 @@
 
 use sim::{Action, Case, Fault, FaultClass, FaultKind, Outcome, Spec, is_hosted};
 
-use crate::run::StoredCase;
+use crate::stored::StoredCase;
 
 /// Returns the lines for the block of a failed run.
 pub(super) fn lines(spec: &Spec, stored: &StoredCase, outcome: &Outcome) -> Vec<String> {

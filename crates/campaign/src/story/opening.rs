@@ -16,11 +16,11 @@ use super::routine::Routine;
 use super::strike::{Kill, Strike, action, gloss};
 use super::transcript::{Printed, Transcript};
 use super::work::Work;
+use crate::errors::{RunErrors, ServerError};
 use crate::figure::Figures;
 use crate::logs::{Kind, plain};
 use crate::rows::{Row, Tone};
 use crate::run::Failure;
-use crate::run::errors::{RunErrors, ServerError};
 
 /// The title of a log line that precedes the faults. It stands before one with the same time.
 const BEFORE: &str = "before";

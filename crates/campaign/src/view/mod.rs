@@ -25,9 +25,10 @@ use crate::environment::outputs;
 use crate::figure::Figure;
 use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
-use crate::run::{Failure, RunError, Runs, StoredCase};
+use crate::run::{Failure, RunError, Runs};
 use crate::scenario::Scenario;
 use crate::secrets::masked_json;
+use crate::stored::StoredCase;
 use crate::story::{FailureReport, ReplayCommand};
 
 const PAGE: &str = include_str!("../../viewer/page.html");

@@ -19,6 +19,8 @@ pub struct Application {
     pub fail_on_incidents: Vec<IncidentKind>,
     /// Whether a command checks the data after the heal.
     pub has_check: bool,
+    /// Whether the load may send HTTP requests.
+    pub has_http_load: bool,
     /// Whether the scenario is that of `squall run`, which has no faults.
     pub is_rehearsal: bool,
 }

@@ -42,7 +42,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use campaign::boots::has_suite;
-use campaign::{SweptPoint, UntestedValues};
+use campaign::{IncidentKind, ServerError, SweptPoint, UntestedValues, boots};
 use sim::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
 use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix};
 
@@ -57,9 +57,6 @@ use self::suspicions::Suspicions;
 pub use self::variant::calm_case;
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
-use campaign::Scenario;
-use campaign::boots;
-use campaign::{HasHttpLoad, IncidentKind, ServerError};
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.
 const PLACES_OF_SEEDS: usize = 2;
@@ -178,13 +175,14 @@ impl PointOccurrence {
 impl<'a> Sweep<'a> {
     /// Returns none if no fault of the scenario can strike at a point, and it has no requests to overlap.
     pub(crate) fn new(
-        scenario: &'a Scenario,
+        spec: &'a Spec,
+        has_http_load: bool,
         expansion: &Expansion,
         shard: (u64, u64),
         previous: &'a [SweptPoint],
     ) -> Option<Sweep<'a>> {
-        let (spec, strikes) = (scenario.spec(), Strike::all(scenario.spec(), expansion));
-        let overlaps = scenario.constant_ref::<HasHttpLoad>().map(|_| Overlaps::new(!strikes.is_empty()));
+        let strikes = Strike::all(spec, expansion);
+        let overlaps = has_http_load.then(|| Overlaps::new(!strikes.is_empty()));
         if strikes.is_empty() && overlaps.is_none() {
             return None;
         }

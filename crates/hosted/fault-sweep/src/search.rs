@@ -10,7 +10,11 @@ use sim::{Expansion, Seed, Spec};
 use super::{Focus, RunObservations, Sweep, Variant};
 
 /// The search of a scenario with hosted programs.
-pub struct SweepSearch;
+#[derive(Default)]
+pub struct SweepSearch {
+    /// Whether the load may send HTTP requests. The sweep then overlaps them, whichever faults the scenario allows.
+    pub has_http_load: bool,
+}
 
 struct SweepPlanner<'a> {
     sweep: Sweep<'a>,
@@ -25,15 +29,12 @@ impl Search for SweepSearch {
         Sweeps::of(spec)
     }
 
-    fn begin<'a>(
-        &self,
-        Start { scenario, expansion, shard, previous, scope }: Start<'a>,
-    ) -> Option<Box<dyn Planner + 'a>> {
-        let whole = Sweep::new(scenario, expansion, shard, previous)?;
+    fn begin<'a>(&self, Start { spec, expansion, shard, previous, scope }: Start<'a>) -> Option<Box<dyn Planner + 'a>> {
+        let whole = Sweep::new(spec, self.has_http_load, expansion, shard, previous)?;
         let sweep = match scope {
             Scope::Whole => whole,
             Scope::Quick => whole.into_quick(),
-            Scope::FaultOf(stored) => whole.into_focused(Focus::of(scenario.spec(), stored)?),
+            Scope::FaultOf(stored) => whole.into_focused(Focus::of(spec, stored)?),
         };
         Some(Box::new(SweepPlanner { sweep, expansion, pending: BTreeMap::new(), proposed: 0 }))
     }

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use applications::{operations, periodic};
-use campaign::{HasHttpLoad, Scenario};
+use campaign::{Scenario, with_search};
+use fault_sweep::SweepSearch;
 use serde::{Deserialize, Serialize};
 
 use crate::compose::{self, Variables};
@@ -136,8 +137,7 @@ impl ScenarioFile {
             Some(baselines) => applications::suite::with_judge(scenario, Arc::clone(&application), baselines),
             None => scenario,
         };
-        let scenario =
-            if description.has_http_load() { scenario.with_constant(Arc::new(HasHttpLoad)) } else { scenario };
+        let scenario = with_search(scenario, SweepSearch { has_http_load: application.has_http_load });
         operations::with_judge(periodic::with_judge(scenario, Arc::clone(&application)), application)
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use applications::flaky;
 use applications::suite::{self, SuiteRecorder};
-use campaign::{Notes, Scenario, default_arrange};
+use campaign::{Scenario, default_arrange, with_notes};
 use clients::Protocol;
 use programs::builder::group::{Group, cluster_in, idle_group};
 use programs::builder::program::with_supervisors;
@@ -126,7 +126,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
     let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());
     let limits = description.suite.iter().flat_map(|(suite, _)| suite.limits());
-    let (notes, links) = (Notes(description.notes.iter().cloned().chain(limits).collect()), inputs.links());
+    let (notes, links) = (description.notes.iter().cloned().chain(limits).collect(), inputs.links());
     // The report of an interrupted campaign has no run from which it could learn the names.
     let hosts = description.wording();
     let application = Arc::new(description.application());
@@ -158,8 +158,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         folders: Some(inputs.local_files.folders),
         local_data: inputs.local_data,
     };
-    let scenario =
-        known::accept(with_supervisors(program, supervised).build(), &known, fail_on).with_constant(Arc::new(notes));
+    let scenario = with_notes(known::accept(with_supervisors(program, supervised).build(), &known, fail_on), notes);
     scenario.with_constant(Arc::new(hosts)).with_code_coverage(programs::code::report::measure)
 }
 

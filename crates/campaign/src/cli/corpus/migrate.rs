@@ -7,8 +7,9 @@ use super::super::{CommandResult, Context, Exit};
 use crate::cli::Error;
 use crate::corpus::migrate::{Migration, Today, migrate};
 use crate::corpus::{self, CaseStatus};
-use crate::run::{Expect, Runs};
+use crate::run::Runs;
 use crate::scenario::Scenario;
+use crate::stored::Expect;
 
 impl Context<'_> {
     /// Rewrites the cases that still test the same failure, and lists the others.

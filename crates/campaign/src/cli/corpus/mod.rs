@@ -16,9 +16,10 @@ use super::{CommandResult, Context, Error, Exit};
 use crate::corpus::search::{ACCEPTED, PassedCase, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
-use crate::run::flaky::TestId;
-use crate::run::{Found, Runs, StoredCase};
+use crate::flaky::TestId;
+use crate::run::Runs;
 use crate::scenario::Scenario;
+use crate::stored::{Found, StoredCase};
 use crate::story::FailureReport;
 
 impl Context<'_> {

@@ -15,15 +15,15 @@ use super::super::results::text::{self, printable};
 use super::{Fuzzed, table};
 use crate::cli::Error;
 use crate::environment::unless_interrupted;
+use crate::errors::{Counts, Grade, RouteRow, RouteTable};
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
 use crate::pipeline::incidents::Incident;
 use crate::pipeline::{HandledFailure, ScenarioResult};
 use crate::rows::{Row, Rows, Tone};
-use crate::run::StoredCase;
-use crate::run::errors::{Counts, Grade, RouteRow, RouteTable};
 use crate::scenario::Scenario;
 use crate::secrets::masked;
+use crate::stored::StoredCase;
 use crate::view;
 
 const PAGE: &str = include_str!("../../../viewer/report.html");

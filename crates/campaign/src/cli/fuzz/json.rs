@@ -16,6 +16,7 @@ use super::terminal::message;
 use crate::cli::Error;
 use crate::code_coverage::CodeCoverage;
 use crate::environment::{date, outputs};
+use crate::errors::{IncidentKind, PairReport, RouteCell};
 use crate::inert::inert_json;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
@@ -29,7 +30,6 @@ use crate::report::recovery::nanos;
 use crate::report::swept::{ClassTotal, FirstRound, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::Failure;
-use crate::run::errors::{IncidentKind, PairReport, RouteCell};
 use crate::secrets::masked_json;
 use crate::triage::words::stable;
 

@@ -3,13 +3,13 @@
 use std::io::{self, Write};
 
 use crate::environment::Base;
+use crate::health_check::{Basis, HealthCheck};
 use crate::pipeline::{HandledFailure, ScenarioResult, Standing};
 use crate::points::SweptPoint;
 use crate::quantity::{Quantity, ShortSpan, Span};
 use crate::report::labels::is_of_system;
 use crate::report::swept::Swept;
 use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable, Warning};
-use crate::scenario::{Basis, HealthCheck};
 
 /// Prints one line per scenario, then the details of each one.
 ///

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::text::{LINE_MAX, line, printable};
 use super::{Problem, Results, Simulation};
-use crate::run::errors::RouteTable;
+use crate::errors::RouteTable;
 
 /// The limit for all but the last lines. GitHub drops a summary of more than 1 MiB, and a workflow may add to this one.
 const SIZE_MAX: usize = 1_000_000;

@@ -18,12 +18,12 @@ use self::findings::Incident;
 use super::Exit;
 use crate::environment::file::FileError;
 use crate::environment::outputs;
+use crate::errors::{PairReport, RouteCell};
+use crate::health_check::HealthCheck;
 use crate::inert::{inert_json, without_commands};
 use crate::quantity::counted;
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
-use crate::run::errors::{PairReport, RouteCell};
-use crate::scenario::HealthCheck;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
 #[derive(Serialize, Deserialize, Default)]

@@ -43,8 +43,9 @@ use crate::environment::{Abandoned, Base, GRACE, Place, within};
 use crate::memo::Memo;
 use crate::report::Report;
 use crate::run::shrinking::ShrinkLimits;
-use crate::run::{Expect, Failure, FailureClass, Runs, StoredCase};
+use crate::run::{Failure, FailureClass, Runs};
 use crate::runner::{Campaign, Control};
+use crate::stored::{Expect, StoredCase};
 
 /// The real time after which a stage starts no further run, in addition to [`SLOWDOWN_MAX`] times the time of the case. Only slow programs
 /// reach it, because the events of a run say little about its cost.

@@ -6,12 +6,12 @@ use sim::sweep::{Sweeps, is_variant};
 use sim::{Expansion, FaultKind, is_hosted};
 
 use crate::environment::DEFAULT_SEEDS;
+use crate::flaky::TestId;
 use crate::report::Report;
-use crate::run::StoredCase;
-use crate::run::flaky::TestId;
 use crate::runner::{Campaign, Control};
 use crate::scenario::Scenario;
 use crate::search::RepeatedFault;
+use crate::stored::StoredCase;
 
 /// 500 variations find a race that shows in 1 of 100 runs with a probability of 99 %.
 const HOSTED: Effort = Effort { variations_max: 500, events: 100_000 };

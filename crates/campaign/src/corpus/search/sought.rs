@@ -6,9 +6,10 @@ use sim::{Case, ServiceError};
 
 use crate::corpus::known::{accepted_in, recorded, shows_another};
 use crate::corpus::{list, read};
-use crate::run::errors::ServerError;
-use crate::run::{Expect, Failure, StoredCase};
+use crate::errors::ServerError;
+use crate::run::Failure;
 use crate::scenario::Scenario;
+use crate::stored::{Expect, StoredCase};
 use crate::triage::{self, AcceptedCase, SuspectedFaults, TriggerClass};
 
 /// The failure that a case has recorded.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::quantity::{counted, in_words};
-use crate::run::StoredCase;
+use crate::stored::StoredCase;
 
 /// The runs of a search.
 #[derive(Clone, Default, Debug)]

@@ -9,7 +9,7 @@ use shrink::Premise;
 use sim::labels::is_reserved;
 use sim::{Action, Case, Domain, Expansion, Hex, Knob, Spec, SwitchBuckets, Time, is_hosted, mix};
 
-use crate::run::flaky::{self, TestId};
+use crate::flaky::{self, TestId};
 
 /// The decisions that depend on the timing of a program.
 const DOMAINS: [Domain; 5] = [Domain::Draw, Domain::Latency, Domain::Disk, Domain::Unsynced, Domain::Torn];

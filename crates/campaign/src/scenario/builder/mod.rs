@@ -5,7 +5,7 @@ mod protocol;
 
 use std::fmt::Debug;
 use std::ops::RangeInclusive;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use oracle::bank::{Balanced, Bank, Banking};
@@ -17,12 +17,13 @@ use sim::{
     Protocol, RunContext, Spec, Statement, StaticMajority, Survival, System, Types, VERSIONS_BEHIND, Versions,
     has_crash_models,
 };
-use std::sync::LazyLock;
 
 use self::protocol::{Method, ProtocolTest};
 use super::expectations::{CoverageGoal, Exemption, Expectations};
-use super::{HealthCheck, Run, Scenario, TestBudget, named};
+use super::{Run, Scenario, TestBudget, named};
 use crate::environment::DEFAULT_SEEDS;
+use crate::health_check::HealthCheck;
+use crate::search::RandomSeeds;
 
 /// Builds a [`Scenario`]; [`scenario`] creates it. The types are nodes `N`, clients `C`, checks `K` and survival budget
 /// `V`.
@@ -476,6 +477,14 @@ where
             signatures,
             ignored_settings,
             context,
+            search: Box::new(RandomSeeds),
+            incident_rules: None,
+            real_inputs: None,
+            command: None,
+            other_commands: None,
+            notes: Vec::new(),
+            baseline_memo: None,
+            variant_events: None,
             run,
             measure: None,
             accept: None,

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use campaign::search::with_search;
-use campaign::{CalmFailure, CalmTests, Scenario, TEST_FAILED, TestId, first_run};
+use campaign::{CalmFailure, CalmTests, Scenario, TEST_FAILED, TestId, first_run, with_search};
 use programs::host::delays::short_time;
 use sim::{Expansion, Hex, Outcome};
 

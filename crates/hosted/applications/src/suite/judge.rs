@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use campaign::{ErrorLog, JudgedRun, Reruns, Scenario, first_fault, judged_by};
+use campaign::{ErrorLog, JudgedRun, Reruns, Scenario, first_fault, judged_by, with_baseline_memo};
 use sim::labels::RECOVERY;
 use sim::{Case, CaseError, End, Outcome, RunContext, Spec, property_of};
 
@@ -29,7 +29,7 @@ struct SuiteJudge {
 
 /// Lets control runs judge each run of a scenario with a suite.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>, baselines: Baselines) -> Scenario {
-    let scenario = scenario.with_constant(baselines.memo());
+    let scenario = with_baseline_memo(scenario, baselines.memo());
     let judge =
         SuiteJudge { application, spec: scenario.spec().clone(), baselines, verdicts: CaseCache::new(REMEMBERED_MAX) };
     judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))

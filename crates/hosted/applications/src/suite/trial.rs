@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use campaign::{Reruns, Scenario, SuiteMemo, first_run, plain};
+use campaign::{Memo, Reruns, Scenario, first_run, plain};
 use programs::host::SnapshotRequests;
 use sim::sweep::PointLog;
 use sim::{Case, HALTED, Outcome, Time};
@@ -77,7 +77,7 @@ pub struct Baselines {
     pub(super) suite: Suite,
     /// The calm run without its heal.
     calm: Option<Case>,
-    memo: Arc<SuiteMemo>,
+    memo: Memo,
 }
 
 /// The outcome of a trial that the watchdog has abandoned, together with the run that needs it.
@@ -100,12 +100,12 @@ impl Baselines {
         let outcome = first_run(scenario, case, || format!("{}: running the suite without faults", case.scenario));
         conclude(&trials.repeated, &outcome);
         trials.calm.set(trials.repeated.get());
-        Baselines { suite: suite.clone(), calm: None, memo: Arc::default() }
+        Baselines { suite: suite.clone(), calm: None, memo: Memo::default() }
     }
 
     /// Makes the pass of the calm run, which may take the suite's `timeout`.
     pub fn of_calm_run(suite: &Suite, scenario: Scenario, mut calm: Case) -> Baselines {
-        let (trials, memo) = (&suite.trial, Arc::<SuiteMemo>::default());
+        let (trials, memo) = (&suite.trial, Memo::default());
         calm.plan.heal.at_ns = Time::from_duration(suite.time_for_trial());
         let trial = Arc::new(TrialRun { result: trials.calm.clone(), is_short: true, ..TrialRun::default() });
         let scenario = scenario
@@ -116,15 +116,15 @@ impl Baselines {
             let [tests, requests] = [&trial.tests, &trial.requests].map(|count| count.load(Ordering::Relaxed));
             format!("{}: running the suite without faults; {tests} tests and {requests} requests so far", calm.scenario)
         };
-        conclude(&trials.calm, &memo.0.run(|| first_run(&scenario, &calm, progress)));
+        conclude(&trials.calm, &memo.run(|| first_run(&scenario, &calm, progress)));
         if trials.calm.passed().is_none_or(|baseline| baseline.repetition.is_some()) {
             trials.repeated.set(trials.calm.get());
         }
         Baselines { suite: suite.clone(), calm: Some(calm), memo }
     }
 
-    pub(super) fn memo(&self) -> Arc<SuiteMemo> {
-        Arc::clone(&self.memo)
+    pub(super) fn memo(&self) -> Memo {
+        self.memo.clone()
     }
 
     /// Returns the baseline for a case.
@@ -146,7 +146,7 @@ impl Baselines {
         // A job that waited for another one would look like a hang, so each one that comes too early makes the run itself.
         let Some(calm) = self.calm.as_ref().filter(|_| result.is_open()) else { return Ok(result) };
         let trial = Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() });
-        let outcome = self.memo.0.run(|| ControlRun::new(calm).with(Arc::clone(&trial)).with_requests().run(reruns));
+        let outcome = self.memo.run(|| ControlRun::new(calm).with(Arc::clone(&trial)).with_requests().run(reruns));
         let outcome = outcome.expect("the case of a trial fits its scenario");
         // A trial on the calm run halts by itself, too.
         if outcome.violation().is_some_and(|it| it.signature == HALTED) && result.is_open() {

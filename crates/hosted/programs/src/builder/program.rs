@@ -10,8 +10,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use campaign::search::with_search;
-use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by, skip_test};
+use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by, skip_test, with_search};
 use fault_sweep::SweepSearch;
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
@@ -547,7 +546,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let scenario =
             if scenario.spec().is_scripted { scenario.with_constant(Arc::new(layout.wording())) } else { scenario };
         let scenario = match starts.accept(scenario) {
-            Ok(scenario) => with_search(settled_by(scenario, malformed::settle), SweepSearch),
+            Ok(scenario) => with_search(settled_by(scenario, malformed::settle), SweepSearch::default()),
             // Not in a closure: the panic would report its location in place of the caller's.
             Err(mistake) => panic!("{mistake}"),
         };

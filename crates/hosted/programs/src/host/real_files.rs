@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::{RealInputs, Scenario};
+use campaign::{RealInputs, Scenario, with_real_inputs};
 use os::inputs::{Access, RealSettings};
 use sim::Io;
 
@@ -34,7 +34,7 @@ struct RealFileWatch {
 pub(crate) fn attach(scenario: Scenario, versions: BTreeMap<String, u64>, tree: RealFileTree) -> Scenario {
     let (selects, hashes) = (tree.clone(), tree.clone());
     let inputs = RealInputs::new(versions, move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
-    scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
+    with_real_inputs(scenario, inputs).with_constant(Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
 }
 
 /// Returns the real folders that a node sees as that of its scenario.

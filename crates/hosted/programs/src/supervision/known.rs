@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use campaign::{Acceptance, IncidentKind, IncidentRules, Scenario, ServerError};
+use campaign::{Acceptance, IncidentKind, IncidentRules, Scenario, ServerError, with_incident_rules};
 use sim::{
     ASSERTION_PREFIX, BrokenProperty, Caveats, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome,
     ProcessEvent, RunContext, RunState, is_of_engine, property_of,
@@ -204,9 +204,10 @@ pub fn accept(scenario: Scenario, failures: &Arc<[KnownFailureRule]>, fail_on: V
     let (accepted, silenced) = (Arc::clone(failures), Arc::clone(failures));
     let is_known =
         Box::new(move |error: &ServerError, outcome: &Outcome| silenced.iter().any(|it| it.silences(error, outcome)));
-    scenario
-        .accepting(move |outcome| find(&accepted, outcome))
-        .with_constant(Arc::new(IncidentRules { fail_on, is_known }))
+    let rules = Arc::new(IncidentRules { fail_on, is_known });
+    // A process that ends its run at an incident reads the rules too.
+    let scenario = scenario.accepting(move |outcome| find(&accepted, outcome)).with_constant(Arc::clone(&rules));
+    with_incident_rules(scenario, rules)
 }
 
 /// Returns the first known failure that describes the finding of a run.

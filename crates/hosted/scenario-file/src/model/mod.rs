@@ -205,6 +205,7 @@ impl ScenarioDescription {
             recover_within: self.recover_within,
             fail_on_incidents: self.fail_on_incidents.clone(),
             has_check: self.has_check(),
+            has_http_load: self.has_http_load(),
             is_rehearsal: self.turn_rules.is_rehearsal,
         }
     }

@@ -29,8 +29,8 @@ mod work;
 use std::sync::Arc;
 
 use campaign::{
-    Doubt, ErrorLog, HasHttpLoad, JudgedRun, Memo, OperationNews, PairReport, PairResult, PairToOverlap, Reruns,
-    ServerError, without_faults,
+    Doubt, ErrorLog, JudgedRun, Memo, OperationNews, PairReport, PairResult, PairToOverlap, Reruns, ServerError,
+    without_faults,
 };
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::{SharedTranscript, Transcript};
@@ -76,7 +76,7 @@ impl RaceJudge {
         let is_calm =
             || case.mode.is_calm && case.mode.awaited_request.is_none() && *case == without_faults(&self.spec, case);
         case.mode.overlap.is_some()
-            || (reruns.constant::<HasHttpLoad>().is_some() && reruns.constant::<PointLog>().is_some() && is_calm())
+            || (self.application.has_http_load && reruns.constant::<PointLog>().is_some() && is_calm())
     }
 
     pub(super) fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {

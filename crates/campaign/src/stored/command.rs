@@ -1,14 +1,9 @@
 //! The command of a project's tests. A case holds the one that has found it, and runs with that one.
 
-use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::error::Error;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
 
-use crate::environment::within;
-use crate::scenario::Scenario;
 use crate::secrets::{self, MissingSecret};
 
 /// The tests that a command line has chosen. In a case, each secret is a placeholder such as `[secret:API_TOKEN]`.
@@ -35,26 +30,6 @@ pub enum TestCommand {
         /// The arguments of the test programs, as a shell takes them.
         filter: String,
     },
-}
-
-type Build = dyn Fn(&TestCommand) -> Result<Scenario, Unrunnable> + Send + Sync;
-
-/// The reason why the command of a case gives no scenario.
-#[derive(Clone, Debug, thiserror::Error)]
-pub(crate) enum Unrunnable {
-    #[error("it is too old to hold its command: pass that with --command")]
-    NoCommand,
-    #[error("the first run of its command was {0}")]
-    Abandoned(String),
-    #[error(transparent)]
-    Build(Arc<dyn Error + Send + Sync>),
-}
-
-/// The constant of a scenario that can be built again for the command of a case.
-struct OtherCommands {
-    build: Box<Build>,
-    /// Each build runs the tests once, so its result serves all cases of the process.
-    built: Mutex<BTreeMap<TestCommand, Result<&'static Scenario, Unrunnable>>>,
 }
 
 impl TestCommand {
@@ -87,7 +62,7 @@ impl TestCommand {
     }
 
     /// Whether both differ at most in their secrets, which have other names on another machine.
-    fn is_like(&self, other: &TestCommand) -> bool {
+    pub(crate) fn is_like(&self, other: &TestCommand) -> bool {
         let [own, other] = [self, other].map(|it| it.edited(|text| Ok::<_, Infallible>(secrets::unnamed(text))));
         own == other
     }
@@ -104,49 +79,5 @@ impl TestCommand {
                 filter: edit(filter)?,
             },
         })
-    }
-}
-
-/// Lets the cases of a scenario hold the command with which it was built.
-pub fn with_command(scenario: Scenario, command: &TestCommand) -> Scenario {
-    scenario.with_constant(Arc::new(command.with_placeholders()))
-}
-
-/// Lets a scenario run the stored cases of other commands. If it has no [own one](with_command), it runs no case itself.
-pub fn with_other_commands<E: Error + Send + Sync + 'static>(
-    scenario: Scenario,
-    build: impl Fn(&TestCommand) -> Result<Scenario, E> + Send + Sync + 'static,
-) -> Scenario {
-    let build = move |command: &TestCommand| build(command).map_err(|error| Unrunnable::Build(Arc::new(error)));
-    scenario.with_constant(Arc::new(OtherCommands { build: Box::new(build), built: Mutex::default() }))
-}
-
-impl Scenario {
-    /// Returns the command for its cases, with placeholders.
-    pub(crate) fn command(&self) -> Option<TestCommand> {
-        self.constant::<TestCommand>().as_deref().cloned()
-    }
-
-    /// Whether a stored case has chosen its command, and not the user.
-    pub(crate) fn is_of_a_case(&self) -> bool {
-        self.command().is_some() && self.constant::<OtherCommands>().is_none()
-    }
-
-    /// Returns this scenario with the command of a case. An older case has none, and takes the present one.
-    pub(crate) fn for_command(&self, of_case: Option<&TestCommand>) -> Result<&Scenario, Unrunnable> {
-        let Some(others) = self.constant::<OtherCommands>() else { return Ok(self) };
-        let command = match (of_case, self.command()) {
-            (None, None) => return Err(Unrunnable::NoCommand),
-            (None, Some(_)) => return Ok(self),
-            (Some(command), Some(own)) if command.is_like(&own) => return Ok(self),
-            (Some(command), _) => command,
-        };
-        let build = || {
-            let built = within(|_| false, || (others.build)(command));
-            let scenario = built.map_err(|abandoned| Unrunnable::Abandoned(abandoned.reason))??;
-            Ok(&*Box::leak(Box::new(scenario)))
-        };
-        let mut built = others.built.lock().unwrap_or_else(PoisonError::into_inner);
-        built.entry(command.clone()).or_insert_with(build).clone()
     }
 }

@@ -27,7 +27,7 @@ pub use self::connections::OpenConnection;
 #[cfg(feature = "cli")]
 pub(crate) use self::counts::{Counts, Grade};
 pub use self::doubt::Doubt;
-pub use self::overlaps::{HasHttpLoad, PairReport, PairResult, PairTally, PairToOverlap};
+pub use self::overlaps::{PairReport, PairResult, PairTally, PairToOverlap};
 pub use self::rhythms::{DependencyRequest, RequestTimings};
 pub(crate) use self::routes::JudgedWrites;
 #[cfg(feature = "cli")]
@@ -36,11 +36,10 @@ pub use self::routes::{OperationNews, Reaction, Route, RouteEntry, RouteTally};
 #[cfg(feature = "cli")]
 pub(crate) use self::table::{RouteRow, RouteTable};
 pub use self::tally::{Excuse, TestTally};
-pub(crate) use self::verdict::BaselineErrors;
-pub(super) use self::verdict::doubt_spin;
+pub(crate) use self::verdict::{BaselineErrors, doubt_spin};
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::figure::Figures;
-use crate::run::flaky::TestNews;
+use crate::flaky::TestNews;
 
 /// The different errors of one kind that a run keeps. A server can print a new one for each request.
 const KEPT_MAX: usize = 16;
@@ -294,7 +293,7 @@ impl RunErrors {
     }
 
     /// An error that has also come before the first fault explains no exit: a server can log one for each wrong password.
-    pub(super) fn forget_routine(&mut self, first_fault: Time) {
+    pub(crate) fn forget_routine(&mut self, first_fault: Time) {
         let routine = Vec::from_iter(self.kept.iter().filter(|it| it.time < first_fault).map(|it| it.key));
         let forget = |exit: &mut ServerError| {
             let is_late = exit.time >= first_fault;
@@ -324,6 +323,11 @@ impl RunErrors {
 
     pub(crate) fn all(&self) -> &[ServerError] {
         &self.kept
+    }
+
+    /// Returns the incidents for which another one stands in reports.
+    pub(crate) fn merged(&self) -> &[ServerError] {
+        &self.merged
     }
 
     /// Returns the errors that no earlier moment has shown.
@@ -360,7 +364,7 @@ impl RunErrors {
     }
 
     /// Adds the causes of its violation to the outcome of this run, which was to end at `incident`.
-    pub(super) fn add_causes(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<u64>) {
+    pub(crate) fn add_causes(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<u64>) {
         if let End::Failed(finding) = &mut outcome.end {
             finding.causes = Some(self.causes(finding, first_fault, incident));
         }

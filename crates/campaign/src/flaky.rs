@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use sim::{Case, Delay, End, Finding, Outcome};
 
-use super::StoredCase;
 use crate::figure::Figures;
+use crate::stored::StoredCase;
 
 /// The signature of a test that has failed.
 pub const TEST_FAILED: &str = "sim::test_failed";
@@ -141,7 +141,7 @@ impl CalmTests {
     }
 
     /// Whether the runner names all tests that pass, and the test of a case is not among them.
-    pub(super) fn omits_test_of(&self, case: &Case) -> bool {
+    pub(crate) fn omits_test_of(&self, case: &Case) -> bool {
         self.names_all && TestId::of_case(case).is_some_and(|id| !self.tests.contains(&id))
     }
 

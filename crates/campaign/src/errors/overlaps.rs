@@ -10,9 +10,6 @@ use super::Doubt;
 use super::counts::{Counts, Grade};
 use crate::quantity::{counted, in_words};
 
-/// The constant of a scenario whose load may send HTTP requests. Its sweep overlaps them, whichever faults it allows.
-pub struct HasHttpLoad;
-
 /// A pair that the sweep should overlap.
 #[derive(Clone, Debug)]
 pub struct PairToOverlap {
@@ -165,7 +162,7 @@ impl From<PairTally> for Vec<PairReport> {
 pub(super) mod tests {
     use super::*;
 
-    pub(in crate::run::errors) fn pair(routes: [&str; 2], result: PairResult, moments: u32) -> PairReport {
+    pub(in crate::errors) fn pair(routes: [&str; 2], result: PairResult, moments: u32) -> PairReport {
         let requests = routes.map(|route| LoadRequest { route: route.to_owned(), earlier: 0 });
         PairReport { service: "api".into(), requests, result, moments, skipped: moments }
     }

@@ -1,5 +1,7 @@
 //! The format of stored cases.
 
+mod command;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::{self, Deserializer};
@@ -7,7 +9,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use shrink::Shrunk;
 use sim::{Case, Disks, Identity, Learned, Mode, Network, NodeId, Plan, Salts, Seed, ServerCauses, Settings, Workload};
 
-use super::TestCommand;
+pub use self::command::TestCommand;
 use crate::triage::SweptFault;
 
 /// The format number of new cases, and the newest readable one.
