@@ -95,9 +95,11 @@
 //! | `run` | one run: its inputs, its incidents, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
 //! | `search` | the interface of a strategy that proposes further cases |
+//! | `tally` | what a search adds to a report |
 //! | `points` | what such a search has tried |
 //! | `errors` | the errors of the servers in one run |
-//! | `flaky` | the flaky tests of one run |
+//! | `parts` | runs whose independent parts fail separately |
+//! | `annex` | a value that only its search reads |
 //! | `stored` | a case with its expected result and its origin |
 //! | `real_inputs` | the real files on which runs depend |
 //! | `health_check` | the table of health checks |
@@ -117,6 +119,7 @@
 #[macro_use]
 mod inert;
 
+mod annex;
 mod check;
 #[cfg(feature = "cli")]
 pub mod cli;
@@ -129,11 +132,11 @@ mod expected;
 mod export;
 pub mod figure;
 mod first_run;
-mod flaky;
 mod halt;
 mod health_check;
 mod logs;
 mod memo;
+pub mod parts;
 mod pipeline;
 mod points;
 mod promise;
@@ -148,10 +151,12 @@ pub mod search;
 mod secrets;
 mod stored;
 mod story;
+pub mod tally;
 mod template;
 mod triage;
 mod view;
 
+pub use annex::Annex;
 pub use check::{CheckError, SeedRun, skip_test};
 pub use corpus::{Unreadable, read as read_case};
 pub use environment::date::{WrongDate, parse as parse_date, resolve as resolve_date};
@@ -168,9 +173,6 @@ pub use errors::{
 pub use exit::Exit;
 pub use expected::Expected;
 pub use first_run::{LastLines, first_run};
-pub use flaky::{
-    CalmFailure, CalmTests, EndsAtResult, FailedTest, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews, TestTrail,
-};
 pub use halt::Visit;
 pub use health_check::HealthCheck;
 pub use inert::inert;
@@ -179,7 +181,6 @@ pub use memo::Memo;
 pub use points::{SweptPoint, UntestedValues};
 pub use quantity::Span;
 pub use real_inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
-pub use report::flaky::count_tests;
 pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
     Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,

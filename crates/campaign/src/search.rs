@@ -9,8 +9,10 @@ use sim::sweep::{PointLog, Sweeps};
 use sim::{Action, Case, Expansion, Outcome, Seed, Spec, Time};
 
 use crate::errors::{OperationNews, RequestTimings, ServerError};
+use crate::parts::Parts;
 use crate::points::{SweptPoint, UntestedValues};
 use crate::stored::StoredCase;
+use crate::tally::{NoTally, Tally};
 
 /// How the campaigns of a scenario look for failures. The defaults leave the random seeds as they are, and add nothing.
 pub trait Search: Send + Sync {
@@ -34,6 +36,16 @@ pub trait Search: Send + Sync {
 
     /// Returns the fault of a stored case, if this search can [repeat](Scope::FaultOf) it wherever its place is now.
     fn fault_of(&self, _: &Spec, _: &StoredCase) -> Option<RepeatedFault> {
+        None
+    }
+
+    /// Returns its share in a report without any run.
+    fn tally(&self) -> Box<dyn Tally> {
+        Box::new(NoTally)
+    }
+
+    /// Returns the independent parts of each run, if runs have any.
+    fn parts(&self) -> Option<&dyn Parts> {
         None
     }
 }

@@ -13,7 +13,6 @@ use crate::corpus::{self, CaseStatus};
 use crate::environment::file;
 use crate::environment::wall::Stopwatch;
 use crate::expected::Expected;
-use crate::flaky::CalmTests;
 use crate::health_check::HealthCheck;
 use crate::logs::plain;
 use crate::report::Warning;
@@ -160,8 +159,8 @@ fn names_of(gap: &str, scenario: &Scenario) -> Result<Vec<String>, Error> {
         let expected = Expected::new("a goal of the scenario, as in `missed_goal: output:elected`").received(gap);
         return Err(Error::about("--gap", expected));
     }
-    let calm = scenario.constant::<CalmTests>();
-    let all = calm.iter().flat_map(|calm| Warning::possible_for(calm)).map(|it| (it.check.name(), it.name()));
+    let all =
+        scenario.search().tally().possible_gaps().into_iter().map(Warning::from).map(|it| (it.check.name(), it.name()));
     let names = Vec::from_iter(all.filter(|(kind, name)| gap == *kind || gap == name).map(|(_, name)| name));
     if names.is_empty() && !gap.starts_with(HealthCheck::AlwaysFails.name()) {
         return Ok(vec![gap.to_owned()]);

@@ -225,7 +225,7 @@ fn is_sought(failure: &Failure, arguments: &Replay, found: Option<&Found>) -> bo
         (Some(signature), _) => {
             let text = arguments.identity.clone().unwrap_or_default();
             let identity =
-                if failure.test().is_some() { sim::Identity::Test { test: text } } else { sim::Identity::Text(text) };
+                if failure.part().is_some() { sim::Identity::Test { test: text } } else { sim::Identity::Text(text) };
             failure.shows(signature, &identity)
         }
         (None, Some(found)) => failure.shows(&found.signature, &found.identity),

@@ -9,7 +9,7 @@ use sim::Finding;
 use super::similar::similarity;
 use super::{GAPS, Unreadable, list, read};
 use crate::environment::file;
-use crate::flaky::TestId;
+use crate::parts::PartId;
 use crate::run::{Failure, Runs};
 use crate::scenario::Scenario;
 use crate::scenario::command::Unrunnable;
@@ -47,18 +47,18 @@ pub(crate) fn scenario_of<'a>(
 /// Whether the test of a case can be one of this scenario. All commands of `squall test` share a directory of cases, and only a name
 /// such as `tests/api.py::test_add` means the same in each.
 fn concerns(scenario: &Scenario, stored: &StoredCase) -> bool {
-    let (Some(test), Some(own), Some(command)) = (TestId::of_case(&stored.case), scenario.command(), &stored.command)
+    let (Some(test), Some(own), Some(command)) = (PartId::of_case(&stored.case), scenario.command(), &stored.command)
     else {
         return true;
     };
     let has_path = stored.found.as_ref().is_some_and(|found| found.identity.as_str().contains("::"));
-    (has_path && test != TestId::COMMAND) || command.has_operands_of(&own)
+    (has_path && test != PartId::WHOLE) || command.has_operands_of(&own)
 }
 
 /// Returns what the file of a known failure records. Only that of a test or a server is enough to know the failure again. For a state
 /// machine, [`KnownCase`] compares the shrunk cases.
 pub(super) fn recorded(name: &str, stored: &StoredCase) -> Option<AcceptedCase> {
-    accepted_in(name, stored).filter(|it| it.causes.is_some() || TestId::of_case(&stored.case).is_some())
+    accepted_in(name, stored).filter(|it| it.causes.is_some() || PartId::of_case(&stored.case).is_some())
 }
 
 /// Returns that record, however little it tells.

@@ -6,7 +6,6 @@ use super::known::shows_another;
 use super::renamed::OLD_SIGNATURE;
 use super::search::records_failure;
 use crate::errors::is_incident;
-use crate::flaky::CalmTests;
 use crate::run::failure::accepted;
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::Scenario;
@@ -81,7 +80,7 @@ pub(crate) fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outc
 }
 
 fn without_violation(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> CaseStatus {
-    let objection = scenario.constant::<CalmTests>().and_then(|calm| calm.objection(stored, &outcome.end));
+    let objection = scenario.search().parts().and_then(|parts| parts.objection(stored, &outcome.end));
     match (objection, &outcome.end) {
         (Some(reason), _) => CaseStatus::Stale(reason.into()),
         (None, End::Undecided(reason)) => CaseStatus::Undecided(reason.clone()),

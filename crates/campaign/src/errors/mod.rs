@@ -39,7 +39,7 @@ pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::{BaselineErrors, doubt_spin};
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::figure::Figures;
-use crate::flaky::TestNews;
+use crate::parts::FailedParts;
 
 /// The different errors of one kind that a run keeps. A server can print a new one for each request.
 const KEPT_MAX: usize = 16;
@@ -138,8 +138,8 @@ pub struct RunErrors {
     pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
     /// The tests of its suite.
     pub tests: TestTally,
-    /// Only a run of `squall test` has any.
-    pub test_news: TestNews,
+    /// Only a run that one of its [parts](crate::parts) has failed has them.
+    pub failed_parts: Option<FailedParts>,
     /// Only a run of the sweep has any.
     pub operation: OperationNews,
     /// Only a run that watches its points has them.

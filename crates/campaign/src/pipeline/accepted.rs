@@ -2,7 +2,6 @@
 
 use super::{Cause, Findings, Pipeline, Problem, StoredResult};
 use crate::corpus::{self, KnownGaps};
-use crate::flaky::CalmTests;
 use crate::health_check::HealthCheck;
 use crate::report::{HEALTH_SEEDS, Report, Warning};
 use crate::scenario::Scenario;
@@ -26,7 +25,7 @@ impl Pipeline<'_> {
             all.into_iter().partition(|(name, _)| warnings.iter().any(|it| it.has_name(name)));
         warnings.retain(|warning| !needed.keys().any(|name| warning.has_name(name)));
         let file = self.place.shown(&path).display();
-        let gone = others.keys().filter(|name| would_show(scenario, report, name));
+        let gone = others.keys().filter(|name| would_show(report, name));
         warnings.extend(gone.map(|name| {
             Warning::new(
                 HealthCheck::GapGone,
@@ -53,16 +52,13 @@ fn is_gone(stored: &StoredResult, report: &Report) -> bool {
 }
 
 /// Whether the campaign has run enough to show the gap with this name.
-fn would_show(scenario: &Scenario, report: &Report, name: &str) -> bool {
+fn would_show(report: &Report, name: &str) -> bool {
     match Warning::parts_of(name) {
         _ if report.seeds == 0 || report.unaccepted().next().is_some() => false,
         (check, Some(label)) if check == HealthCheck::MissedGoal.name() => {
             report.goals().any(|goal| goal.hits > 0 && goal.sought.to_string() == label)
         }
-        // Another command has other tests.
-        (_, Some(subject)) => {
-            scenario.constant::<CalmTests>().is_some_and(|calm| calm.runs_test(subject) || calm.command == subject)
-        }
+        (check, subject @ Some(_)) => report.tally.would_show(check, subject),
         _ if name == HealthCheck::WritesNotJudged.name() => report.incidents.routes.writes().judged > 0,
         _ => report.seeds >= HEALTH_SEEDS || HealthCheck::of_totals().all(|check| check.name() != name),
     }

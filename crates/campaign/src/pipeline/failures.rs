@@ -120,7 +120,7 @@ impl Pipeline<'_> {
         for (done, (level, (index, pending))) in all.into_iter().enumerate() {
             let ScenarioResult { scenario, failures, .. } = &mut results[index];
             let mut earlier = of_stored.iter().copied().chain(&*failures);
-            if earlier.any(|it| (self.is_test() && it.stands_for(&pending.failure)) || it.has_test_of(&pending.failure))
+            if earlier.any(|it| (self.is_test() && it.stands_for(&pending.failure)) || it.has_part_of(&pending.failure))
             {
                 continue;
             }
@@ -161,8 +161,8 @@ impl Pipeline<'_> {
                 (_, effort) => effort.after_alike(!group_key.is_of_servers() && !alike.is_empty()),
             };
             let (pending, effort) = match effort {
-                Effort::Full(Some(limits)) if pending.failure.test().is_some() => {
-                    let small = self.shrunk_test(scenario, pending.failure.clone(), limits, &provisional.first_test);
+                Effort::Full(Some(limits)) if pending.failure.part().is_some() => {
+                    let small = self.shrunk_part(scenario, pending.failure.clone(), limits, &provisional.first_part);
                     // A consequence needs no report of its own, unless the campaign would then pass.
                     if small.is_none() && failures.iter().chain(of_stored.iter().copied()).any(HandledFailure::counts) {
                         continue;
@@ -335,10 +335,10 @@ impl HandledFailure {
         self.counts() && other.has_identity_of(&self.failure) && self.failure.run_key().may_explain(&other.run_key())
     }
 
-    /// Whether both are the same failure of one test of `squall test`. One case is enough for that.
-    pub(super) fn has_test_of(&self, other: &Failure) -> bool {
-        other.test().is_some()
-            && self.failure.test() == other.test()
+    /// Whether both are the same failure of one part. One case is enough for that.
+    pub(super) fn has_part_of(&self, other: &Failure) -> bool {
+        other.part().is_some()
+            && self.failure.part() == other.part()
             && self.failure.finding.signature == other.finding.signature
     }
 

@@ -26,7 +26,7 @@ impl<'a> Group<'a> {
     /// Returns the groups, the most ordinary one first.
     pub(crate) fn all(mut failures: Vec<&'a HandledFailure>) -> Vec<Group<'a>> {
         failures.sort_by_key(|it| {
-            (Reverse(it.standing), it.is_brief, it.failure.stall_ns(), it.needs.as_ref().map(Needs::rank))
+            (Reverse(it.standing), it.is_brief, it.failure.rarity, it.needs.as_ref().map(Needs::rank))
         });
         let mut groups: Vec<Group<'a>> = Vec::new();
         for handled in failures {

@@ -3,7 +3,7 @@
 //! | stage | module | does |
 //! |---|---|---|
 //! | 1 | `stored` | runs the stored cases; the search for a failure that a case has lost waits for the fresh seeds |
-//! | 2 | `seeds`, `forecast`, `provisional`, `flaky`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
+//! | 2 | `seeds`, `forecast`, `provisional`, `parts`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
 //! | 3 | `warning`, `luck`, `repeats`, `accepted`, `incidents` | judges whether the seeds tested enough, runs a few of them twice, and lists their incidents |
 //! | 4 | `compare`, `history`, `previous`, `failures`, `effort`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
 //!
@@ -16,7 +16,6 @@ mod accepted;
 mod compare;
 mod effort;
 pub(crate) mod failures;
-mod flaky;
 mod forecast;
 pub(crate) mod groups;
 pub(crate) mod history;
@@ -24,6 +23,7 @@ pub(crate) mod incidents;
 mod leftovers;
 pub(crate) mod lines;
 mod luck;
+mod parts;
 pub(crate) mod previous;
 mod problem;
 mod provisional;
@@ -59,7 +59,6 @@ pub(crate) use self::unfit::{Unfit, catches_panics};
 use crate::corpus::{self, KnownGaps};
 use crate::environment::cores::Cores;
 use crate::environment::{Place, Watchdog};
-use crate::flaky::CalmTests;
 use crate::health_check::HealthCheck;
 use crate::report::{Failed, HarnessError, Report, Warning};
 use crate::run::Runs;
@@ -174,7 +173,7 @@ impl Pipeline<'_> {
             };
             let (mut warnings, mut accepted_gaps) = (Vec::new(), KnownGaps::new());
             if !matches!(seeds, Seeds::Shard) {
-                scenario.constant::<CalmTests>().iter().for_each(|calm| calm.set_apart(&mut report));
+                report.set_broken_parts_apart(scenario);
                 warnings.extend(self.repeat_seeds(scenario, &report));
                 warnings.extend(self.warnings(scenario, &report));
                 warnings.extend(self.unstarted_checks(scenario, &report));
@@ -280,16 +279,16 @@ fn failures_of(stored: &[StoredResult]) -> Vec<&HandledFailure> {
 }
 
 impl ScenarioResult<'_> {
-    /// Returns the lines that each summary prints for the scenario and its suite.
+    /// Returns the lines that each summary prints for the scenario and its search.
     #[cfg(feature = "cli")]
     pub(crate) fn notes(&self) -> Vec<String> {
         let incidents = &self.report.incidents;
-        let of_tests = self.scenario.constant::<CalmTests>().map(|calm| calm.notes(&self.report)).unwrap_or_default();
         self.scenario
             .notes
             .iter()
             .cloned()
-            .chain(of_tests)
+            .chain(self.report.summary().notes)
+            .chain(self.report.rates_of_parts())
             .chain(incidents.tests.lines())
             .chain(incidents.routes.line())
             .chain(incidents.pairs.line())

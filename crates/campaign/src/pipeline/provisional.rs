@@ -7,7 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::flaky::FirstTest;
+use super::parts::FirstPart;
 use crate::corpus;
 use crate::corpus::store::unused;
 use crate::run::Failure;
@@ -20,7 +20,7 @@ const SIGNATURE_MAX: usize = 100;
 #[derive(Default)]
 pub(super) struct Provisional {
     entries: Mutex<Vec<Entry>>,
-    pub(super) first_test: FirstTest,
+    pub(super) first_part: FirstPart,
 }
 
 struct Entry {

@@ -6,7 +6,6 @@ use sim::{Case, Digest, FileNames, Record};
 
 use super::Pipeline;
 use crate::environment::unless_interrupted;
-use crate::flaky::CalmTests;
 use crate::health_check::HealthCheck;
 use crate::report::{Report, Warning};
 use crate::run::Runs;
@@ -24,10 +23,8 @@ const EVENT_CHARS_MAX: usize = 120;
 impl Pipeline<'_> {
     /// Returns a warning about the first seed whose second run has another digest.
     pub(super) fn repeat_seeds(&self, scenario: &Scenario, report: &Report) -> Option<Warning> {
-        // The run that confirms a failure shows the same, and `--no-shrink` asks for a quick end. A seed of a suite is slow.
-        if (self.shrink_time.is_none() || scenario.constant::<CalmTests>().is_some())
-            && report.unaccepted().next().is_some()
-        {
+        // The run that confirms a failure shows the same, and `--no-shrink` asks for a quick end. A seed with many parts is slow.
+        if (self.shrink_time.is_none() || scenario.search().parts().is_some()) && report.unaccepted().next().is_some() {
             return None;
         }
         let _phase = self.watchdog.progress().phase(format!("{}: running a few seeds twice", scenario.name()));

@@ -78,14 +78,14 @@ impl Pipeline<'_> {
         let stores = self.awaited(scenario).is_none() && (keeps_going || !self.is_test());
         let failing = Vec::from_iter(findings.cases_of(scenario).filter_map(|it| it.failure.as_ref()));
         let announced = Mutex::new(BTreeSet::new());
-        let explain_early = self.explainer(scenario, &provisional.first_test);
+        let explain_early = self.explainer(scenario, &provisional.first_part);
         let on_failure = |failure: &Failure| {
             // The stored case of this finding has had its line.
             if failing.iter().any(|stored| stored.file_for(failure, directory).is_some()) {
                 return;
             }
-            // Only the end of the campaign tells whether such a test ever passes.
-            if failure.fails_calmly(scenario) || failing.iter().any(|stored| stored.has_test_of(failure)) {
+            // Only the end of the campaign tells whether such a part ever passes.
+            if failure.fails_in_baseline(scenario) || failing.iter().any(|stored| stored.has_part_of(failure)) {
                 return;
             }
             // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red, or look like news.
@@ -104,7 +104,7 @@ impl Pipeline<'_> {
                 let wording = scenario.constant::<Wording>().unwrap_or_default();
                 line += &format!("\n  {}", plain(&wording.explanation(&failure.finding.message())));
             } else if !announced.lock().expect("no holder panics").insert(failure.finding.signature.clone())
-                && failure.test().is_none()
+                && failure.part().is_none()
             {
                 line += "\n  a further message or trigger of this property, perhaps of the same bug";
             }

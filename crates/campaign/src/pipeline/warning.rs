@@ -1,10 +1,9 @@
 //! Judges whether the seeds of a scenario tested enough.
 
 use sim::UNREAD;
-use sim::labels::{PASSED_LABEL, UNTESTED_SYNCS};
+use sim::labels::UNTESTED_SYNCS;
 
 use crate::errors::JudgedWrites;
-use crate::flaky::{CalmFailure, CalmTests};
 use crate::health_check::HealthCheck;
 use crate::promise::judges_data;
 use crate::quantity::counted;
@@ -17,8 +16,10 @@ const UNJUDGED_MIN: u64 = 16;
 
 impl Warning {
     pub(super) fn all(scenario: &Scenario, report: &Report) -> Vec<Warning> {
-        if let Some(calm) = scenario.constant::<CalmTests>() {
-            return Warning::of_tests(&calm, report);
+        let of_search = report.summary().gaps.into_iter().map(Warning::from);
+        // No fault strikes a run with parts, so the usual health checks say nothing.
+        if scenario.search().parts().is_some() {
+            return of_search.collect();
         }
         let seeds = report.seeds;
         let mut all: Vec<Warning> = report.misses().map(|goal| Warning::of_goal(goal, scenario, report)).collect();
@@ -68,30 +69,6 @@ impl Warning {
         all
     }
 
-    /// No fault strikes the scenario of `squall test`, so the usual health checks say nothing.
-    fn of_tests(calm: &CalmTests, report: &Report) -> Vec<Warning> {
-        let (mut failing, [none_passed, not_run]) = (calm.lasting_failures(report), Warning::of_command(calm));
-        failing.sort_by_key(|it| it.name.clone());
-        let gap = match report.total(PASSED_LABEL) {
-            _ if report.seeds == 0 || report.unaccepted().next().is_some() => None,
-            0 if report.failures.is_empty() => Some(none_passed),
-            _ => failing.iter().any(|failure| failure.ends_command).then_some(not_run),
-        };
-        failing.into_iter().map(Warning::of_test).chain(gap).collect()
-    }
-
-    fn of_test(failure: &CalmFailure) -> Warning {
-        Warning { subject: Some(failure.name.clone()), ..Warning::new(HealthCheck::AlwaysFails, &failure.sentence) }
-    }
-
-    fn of_command(calm: &CalmTests) -> [Warning; 2] {
-        [
-            (HealthCheck::NoTestPassed, "no test has passed in any seed"),
-            (HealthCheck::TestsNotRun, "a test that never passes ends the command, so later tests have not run"),
-        ]
-        .map(|(check, seen)| Warning { subject: Some(calm.command.clone()), ..Warning::new(check, seen) })
-    }
-
     /// The user takes a declared goal as tested. An undeclared one, such as an assertion of a library, may be out of the test's reach.
     fn of_goal(goal: &GoalTotal, scenario: &Scenario, report: &Report) -> Warning {
         let (label, is_missed) = (goal.sought.to_string(), goal.state == GoalState::Missed);
@@ -103,11 +80,6 @@ impl Warning {
             goal: Some(goal.clone()),
             ..Warning::new(check, report.describe(goal))
         }
-    }
-
-    /// Returns the gaps that a campaign of these tests can have.
-    pub(crate) fn possible_for(calm: &CalmTests) -> Vec<Warning> {
-        calm.failures.values().map(Warning::of_test).chain(Warning::of_command(calm)).collect()
     }
 
     /// Tells whether the sweep's faults were in vain. A model or a `check` judges them in place of the automatic checks and the tests.

@@ -54,8 +54,8 @@ impl Report {
         let evaluated =
             self.properties.iter().filter(|(name, times)| **times > 0 && !is_ignored(name) && !is_unjudged(name));
         let evaluated = Vec::from_iter(evaluated.map(|(name, _)| *name));
-        let held =
-            if self.is_of_tests() { "no test was flaky".to_owned() } else { promise::kept(&evaluated, is_hosted) };
+        let summary = self.summary();
+        let held = summary.held.unwrap_or_else(|| promise::kept(&evaluated, is_hosted));
         let of_sweep = self.swept.iter().flat_map(|swept| swept.untried());
         Extent {
             held,

@@ -7,9 +7,9 @@ use crate::triage::{AlikeFailures, DuplicateRuns, RunNovelty, admit, findings};
 impl Report {
     /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
     pub(crate) fn take_failure(&mut self, failure: Failure, index: u64, hits: u64) {
-        // A suite can have thousands of failed tests, and each key costs a hash.
-        if let Some(test) = failure.test() {
-            let is_same = |it: &Failure| it.test() == Some(test) && it.key() == failure.key();
+        // A run can have thousands of failed parts, and each key costs a hash.
+        if let Some(part) = failure.part() {
+            let is_same = |it: &Failure| it.part() == Some(part) && it.key() == failure.key();
             match self.failures.iter_mut().find(|failed| is_same(&failed.failure)) {
                 Some(failed) => failed.hits += hits,
                 None => self.failures.push(Failed { seed: failure.seed(), failure, index, hits }),

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use sim::labels::DELAYS_LABEL;
 use sim::{Outcome, RESTARTS, Time, UNANSWERED};
 
 use super::Report;
@@ -28,9 +29,9 @@ pub(super) struct SeedFigures {
 }
 
 impl Report {
-    /// Returns `None` for state machines, whose runs report no outage, and for `squall test`, whose runs have no faults.
+    /// Returns `None` for state machines, whose runs report no outage, and for runs with delays in place of faults.
     pub(crate) fn median_seed(&self) -> Option<MedianSeed> {
-        if self.is_of_tests() {
+        if self.counts.contains_key(DELAYS_LABEL) {
             return None;
         }
         Some(MedianSeed {

@@ -7,7 +7,6 @@ pub(crate) mod coverage;
 mod dense;
 pub(crate) mod extent;
 mod findings;
-pub(crate) mod flaky;
 pub(crate) mod gaps;
 mod health;
 mod histogram;
@@ -18,6 +17,7 @@ pub(crate) mod median_seed;
 mod part;
 pub(crate) mod recovery;
 pub(crate) mod silence;
+mod summary;
 pub(crate) mod swept;
 mod warning;
 
@@ -45,6 +45,7 @@ use crate::health_check::HealthCheck;
 use crate::run::Failure;
 use crate::scenario::Scenario;
 use crate::search::{Proposal, Survey};
+use crate::tally::Tally;
 use crate::triage::Acceptance;
 
 /// The most passing seeds that a campaign runs twice.
@@ -101,6 +102,7 @@ pub struct Report {
     pub(crate) swept: Option<Swept>,
     pub(crate) dense: Dense,
     pub(crate) incidents: Incidents,
+    pub(crate) tally: Box<dyn Tally>,
     figures: SeedFigures,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
@@ -198,7 +200,7 @@ pub(crate) struct Run {
     pub(crate) kinds: Vec<FaultKind>,
     pub(crate) outcome: Outcome,
     pub(crate) failure: Option<Failure>,
-    /// The other tests of `squall test` that have failed.
+    /// The other parts of the run that have failed.
     pub(crate) further: Vec<Failure>,
     pub(crate) incidents: Incidents,
     /// What it tells a search, and the proposal that it has run.
@@ -234,6 +236,7 @@ impl Report {
             swept: None,
             dense: Dense::default(),
             incidents: Incidents::default(),
+            tally: scenario.search().tally(),
             figures: SeedFigures::default(),
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
             health_data: HealthData::new(scenario, expansion, allowed),

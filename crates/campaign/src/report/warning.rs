@@ -5,6 +5,7 @@ use std::fmt;
 use super::GoalTotal;
 use crate::health_check::HealthCheck;
 use crate::secrets::masked_for_key;
+use crate::tally::Gap;
 use crate::triage::words::{concealed, is_same};
 
 /// A sign that a campaign tested less than it seems to, or that an acceptance is out of date.
@@ -46,6 +47,12 @@ impl Warning {
     /// Returns the name of the check in an accepted [name](Self::name), and its subject.
     pub(crate) fn parts_of(name: &str) -> (&str, Option<&str>) {
         name.split_once(": ").map_or((name, None), |(check, subject)| (check, Some(subject)))
+    }
+}
+
+impl From<Gap> for Warning {
+    fn from(Gap { check, subject, seen }: Gap) -> Warning {
+        Warning { subject, ..Warning::new(check, seen) }
     }
 }
 

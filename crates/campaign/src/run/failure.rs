@@ -1,7 +1,6 @@
 //! A failed run and its case.
 
 use std::fmt;
-use std::sync::Arc;
 use std::time::Duration;
 
 use sim::labels::is_reserved;
@@ -11,11 +10,12 @@ use sim::{
 };
 
 use super::{RunError, Runs};
+use crate::annex::Annex;
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::errors::{IncidentKind, RunErrors, ServerError, is_incident};
 use crate::figure::Figures;
-use crate::flaky::{CalmTests, TestId, TestNews, TestTrail};
+use crate::parts::{FailedParts, PartId, Parts};
 use crate::promise;
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::stored::{Expect, StoredCase};
@@ -51,8 +51,10 @@ pub struct Failure {
     pub(crate) exit: Option<Box<ServerError>>,
     /// The [columns](ServerError::comparison) of the incident at which it has ended, for such a report.
     pub(crate) comparison: Figures,
-    /// That of its run, if it is a failed test of a fresh seed.
-    pub(crate) trail: Option<Arc<TestTrail>>,
+    /// The [trail](FailedParts::trail) of its run, if it is a failed part of a fresh seed.
+    pub(crate) trail: Option<Annex>,
+    /// Its [rank](Parts::rarity) among the failures of a run with parts, and otherwise 0.
+    pub(crate) rarity: u64,
 }
 
 /// A further run of a failing case.
@@ -114,6 +116,7 @@ impl Failure {
     pub fn of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<Failure> {
         let finding = outcome.violation()?;
         let results = with_results(scenario, stored, outcome);
+        let rarity = |parts: &dyn Parts| parts.rarity(&results.case, failed_part(&results.case, finding));
         Some(Failure {
             class: finding.class.into(),
             finding: finding.clone(),
@@ -124,6 +127,7 @@ impl Failure {
             exit: None,
             comparison: Figures::default(),
             trail: None,
+            rarity: scenario.search().parts().map_or(0, rarity),
             stored: Box::new(results),
         })
     }
@@ -135,7 +139,7 @@ impl Failure {
         let exit = errors.exit_behind(&self.finding).filter(|_| crate::secrets::knows_all());
         let incident = self.stored.case.learned.incident.and_then(|key| errors.awaited(key));
         let comparison = incident.filter(|_| crate::secrets::knows_all()).map(|it| it.comparison.clone());
-        let trail = errors.test_news.has_failed.then(|| Arc::clone(&errors.test_news.trail));
+        let trail = errors.failed_parts.as_ref().map(|failed| failed.trail.clone());
         Failure { exit: exit.cloned().map(Box::new), comparison: comparison.unwrap_or_default(), trail, ..self }
     }
 
@@ -144,36 +148,36 @@ impl Failure {
         self.stored.case.seed
     }
 
-    /// Returns the failures of a run of `squall test` besides that of its outcome.
+    /// Returns the failed parts of a run besides that of its outcome.
     pub(crate) fn further(
         scenario: &Scenario,
         stored: &StoredCase,
         outcome: &Outcome,
-        news: &TestNews,
+        failed: &FailedParts,
     ) -> Vec<Failure> {
-        let failure = |(id, violation): &(TestId, Finding)| {
+        let failure = |(id, violation): &(PartId, Finding)| {
             let mut own = outcome.clone();
             id.fail(violation.clone(), &mut own);
-            Some(Failure { trail: Some(Arc::clone(&news.trail)), ..Failure::of(scenario, stored, &own)? })
+            Some(Failure { trail: Some(failed.trail.clone()), ..Failure::of(scenario, stored, &own)? })
         };
-        news.further.iter().filter_map(failure).collect()
+        failed.further.iter().filter_map(failure).collect()
     }
 
-    /// Returns the test that has failed, if the failure is that of such a test.
-    pub(crate) fn test(&self) -> Option<TestId> {
-        TestId::of_case(&self.stored.case).filter(|_| matches!(self.finding.claim, Claim::TestFailed { .. }))
+    /// Returns the part that has failed, if the failure is that of a part.
+    pub(crate) fn part(&self) -> Option<PartId> {
+        failed_part(&self.stored.case, &self.finding)
     }
 
-    /// Whether its test also fails without any delay.
-    pub(crate) fn fails_calmly(&self, scenario: &Scenario) -> bool {
-        self.test()
-            .zip(scenario.constant::<CalmTests>())
-            .is_some_and(|(id, calm)| calm.has_failure(id, &self.finding.signature))
+    /// Whether its part fails in the same way in the baseline.
+    pub(crate) fn fails_in_baseline(&self, scenario: &Scenario) -> bool {
+        self.part()
+            .zip(scenario.search().parts())
+            .is_some_and(|(part, parts)| parts.baseline(part).failure == Some(self.finding.signature.as_str()))
     }
 
-    /// Returns the number in the name of its file. Several tests can fail in one seed.
+    /// Returns the number in the name of its file. Several parts can fail in one seed.
     pub(crate) fn file_number(&self) -> u64 {
-        self.test().map_or(self.seed().0, TestId::number)
+        self.part().map_or(self.seed().0, PartId::number)
     }
 
     /// Whether this is the expected failure of the scenario.
@@ -368,14 +372,19 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.learned.extend(&outcome.learned);
-    if let Some(calm) = scenario.constant::<CalmTests>().filter(|_| outcome.violation().is_some()) {
-        with_results.case.learned.is_test_unlisted = calm.omits_test_of(&with_results.case);
+    if let Some(parts) = scenario.search().parts().filter(|_| outcome.violation().is_some()) {
+        let part = PartId::of_case(&with_results.case);
+        with_results.case.learned.is_test_unlisted = part.is_some_and(|part| parts.baseline(part).is_unlisted);
     }
     with_results.kept_message = stored.kept_message.and(outcome.violation()).and_then(triage::symptom_and_message);
     outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);
     with_results.reached = reached_labels(outcome);
     with_results
+}
+
+fn failed_part(case: &Case, finding: &Finding) -> Option<PartId> {
+    PartId::of_case(case).filter(|_| matches!(finding.claim, Claim::TestFailed { .. }))
 }
 
 fn expected(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Expect {

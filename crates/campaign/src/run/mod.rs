@@ -4,12 +4,11 @@ pub mod boots;
 pub(crate) mod branches;
 pub(crate) mod ext4;
 pub(crate) mod failure;
-mod fewest_delays;
-mod fewest_tests;
 mod incidents;
 mod inputs;
 pub(crate) mod knobs;
 pub(crate) mod needs;
+mod part_shrinking;
 pub(crate) mod shrinking;
 
 use std::any::Any;
@@ -273,7 +272,7 @@ impl Runs<'_> {
         }
         doubt_spin(case, &mut outcome);
         let mut errors = log.map(|log| log.take()).unwrap_or_default();
-        if errors.are_watched() && !errors.test_news.has_failed {
+        if errors.are_watched() && errors.failed_parts.is_none() {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
             errors.forget_routine(first_fault);
             errors.add_causes(&mut outcome, first_fault, case.learned.incident);

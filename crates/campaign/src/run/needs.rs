@@ -50,7 +50,7 @@ impl Needs {
     /// Takes up to five runs. A failure that does not repeat has no answer. Nor has that of a script, whose faults no run can omit.
     pub(crate) fn of(runs: &Runs<'_>, failure: &Failure, tried: Option<&NotOnExt4>) -> Option<Needs> {
         let premise = Premise::of(runs.scenario.spec(), &failure.stored.case);
-        if failure.class == FailureClass::Divergence || premise.is_scripted() || failure.test().is_some() {
+        if failure.class == FailureClass::Divergence || premise.is_scripted() || failure.part().is_some() {
             return None;
         }
         let _phase = failure.phase(runs, "explaining");
@@ -86,7 +86,7 @@ impl Needs {
     pub(crate) fn at_most(failure: &Failure, outcome: &Outcome) -> Option<Needs> {
         let mut needs = Needs { is_minimal: false, ..Needs::without_restarts(failure, outcome) };
         needs.all.extend(restart(failure, outcome, None, &|| false, &|| ext4::may_lose(failure)));
-        (failure.class != FailureClass::Divergence && failure.test().is_none()).then_some(needs)
+        (failure.class != FailureClass::Divergence && failure.part().is_none()).then_some(needs)
     }
 
     fn without_restarts(failure: &Failure, outcome: &Outcome) -> Needs {

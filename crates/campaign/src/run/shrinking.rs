@@ -11,7 +11,7 @@ use sim::{End, Outcome};
 
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass, accepted};
-use super::{RunError, Runs, fewest_delays};
+use super::{RunError, Runs, part_shrinking};
 use crate::environment::progress::Phase;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
@@ -112,11 +112,11 @@ impl ShrinkLimits {
         }
     }
 
-    /// Returns the smallest case of a failed test, unconfirmed. Returns none if the test fails only after another one has.
-    pub(crate) fn shrink_test(&self, runs: &Runs<'_>, failure: Failure, stop: &AtomicBool) -> Option<Failure> {
+    /// Returns the smallest case of a failed part, unconfirmed. Returns none if the part fails only after another one has.
+    pub(crate) fn shrink_part(&self, runs: &Runs<'_>, failure: Failure, stop: &AtomicBool) -> Option<Failure> {
         let started = Stopwatch::start();
         let time_left = |count| self.time_left(started.elapsed(), count).filter(|_| !stop.load(Ordering::Relaxed));
-        let small = fewest_delays::shrink(runs, failure, &time_left)?;
+        let small = part_shrinking::shrink(runs, failure, &time_left)?;
         Some(Failure { shrink_time: Some(started.elapsed()), ..small })
     }
 
@@ -127,8 +127,8 @@ impl ShrinkLimits {
         if failure.class == FailureClass::Divergence {
             return failure;
         }
-        if failure.test().is_some() {
-            return self.shrink_test(runs, failure.clone(), stop).map_or(failure, |small| small.confirmed(runs));
+        if failure.part().is_some() {
+            return self.shrink_part(runs, failure.clone(), stop).map_or(failure, |small| small.confirmed(runs));
         }
         let (stored, signature, identity) = (&failure.stored, &failure.finding.signature, failure.finding.identity());
         let spec = runs.scenario.spec();

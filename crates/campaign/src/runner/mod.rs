@@ -247,7 +247,8 @@ impl Campaign {
         let incidents = Incidents::of_run(runs.scenario, &case, &outcome, &errors);
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome).map(|it| it.with_exit(&errors));
-        let further = Failure::further(runs.scenario, &stored, &outcome, &errors.test_news);
+        let further =
+            errors.failed_parts.iter().flat_map(|it| Failure::further(runs.scenario, &stored, &outcome, it)).collect();
         let survey = log.map(|points| Survey {
             case: stored.case,
             points,

@@ -266,7 +266,7 @@ impl fmt::Display for ShrinkSummary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Shrunk { from, to, runs, minimal, .. } = self.shrunk;
         let counts = [
-            // The case of a flaky test counts no nodes.
+            // The case of a failed part counts no nodes.
             (from.faults, to.faults, if from.nodes == 0 { "delays" } else { "faults" }),
             (from.nodes, to.nodes, "nodes"),
             (from.operations, to.operations, "operations"),

@@ -8,10 +8,10 @@ mod clues;
 mod command;
 mod crash;
 mod excerpt;
-mod flaky;
 mod obstacles;
 mod opening;
 mod output;
+mod part;
 mod restarts;
 mod routine;
 mod settings;
@@ -224,8 +224,10 @@ impl FailureReport {
         found: Option<String>,
         replay: &ReplayCommand,
     ) -> FailureReport {
-        if let Some(rerun) = rerun.filter(|rerun| failure.test().is_some() && rerun.errors.test_news.has_failed) {
-            return FailureReport::brief(runs, failure, found, replay).of_test(failure, rerun, replay);
+        if let Some(rerun) = rerun.filter(|_| failure.part().is_some())
+            && let Some(failed) = &rerun.errors.failed_parts
+        {
+            return FailureReport::brief(runs, failure, found, replay).of_part(failure, &failed.story, rerun, replay);
         }
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
         let mut seen = Seen::default();

@@ -84,7 +84,7 @@ pub(super) type Line = (Option<Time>, &'static str, String);
 #[derive(Default)]
 pub(crate) struct Account {
     pub(super) lines: Vec<Line>,
-    /// What stands below them: the two runs of an operation side by side, or the story of a flaky test.
+    /// What stands below them: the two runs of an operation side by side, or the story of a failed part.
     pub(crate) details: Figures,
 }
 

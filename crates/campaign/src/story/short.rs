@@ -116,7 +116,7 @@ impl FailureReport {
 
 /// Says how many faults the shrinker has removed.
 fn reduction(Shrunk { from, to, minimal, .. }: &Shrunk) -> Option<String> {
-    // The case of a flaky test counts no nodes.
+    // The case of a failed part counts no nodes.
     let all = format!("the {} {}", from.faults, if from.nodes == 0 { "delays" } else { "planned faults" });
     match to.faults {
         count if !minimal || count == 0 || count >= from.faults => None,

@@ -16,7 +16,7 @@ use super::{CommandResult, Context, Error, Exit};
 use crate::corpus::search::{ACCEPTED, PassedCase, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
-use crate::flaky::TestId;
+use crate::parts::PartId;
 use crate::run::Runs;
 use crate::scenario::Scenario;
 use crate::stored::{Found, StoredCase};
@@ -55,7 +55,7 @@ impl Context<'_> {
         for path in corpus::list_all(&self.place.corpus).map_err(|error| self.unlisted("", error))? {
             let stored = corpus::read(&path).ok();
             // `corpus check` without a scenario file runs such a case.
-            if stored.as_ref().is_some_and(|it| it.case.scenario == "tests" && TestId::of_case(&it.case).is_some()) {
+            if stored.as_ref().is_some_and(|it| it.case.scenario == "tests" && PartId::of_case(&it.case).is_some()) {
                 continue;
             }
             let directory = path.parent().unwrap_or(&self.place.corpus);

@@ -41,6 +41,7 @@ use super::{with_origin, write};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, Base, GRACE, Place, within};
 use crate::memo::Memo;
+use crate::parts::PartId;
 use crate::report::Report;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, FailureClass, Runs};
@@ -191,7 +192,11 @@ impl<'a> Searcher<'a> {
             if self.tried.is_cut_short || self.started.elapsed() >= self.stage_time() {
                 break;
             }
-            let case = variation(runs.scenario.spec(), stored.case.clone().with_learned(outcome), number);
+            let case = stored.case.clone().with_learned(outcome);
+            let case = match runs.scenario.search().parts().zip(PartId::of_case(&case)) {
+                Some((parts, _)) => parts.vary(case, number),
+                None => variation(runs.scenario.spec(), case, number),
+            };
             let (run_time, run) = (self.run_time(), || memo.run(|| runs.run_variant(&case, RunOptions::default())));
             let outcome = match within(move |age| age >= run_time, run) {
                 Ok(outcome) => outcome.ok(),
@@ -283,7 +288,7 @@ impl<'a> Searcher<'a> {
         let PassedCase { runs, path, stored, .. } = self.case;
         // Only shrinking could tell the failure of a state machine from a known one with its signature and identity.
         let may_be_known =
-            stored.expect == Expect::Pass && failure.finding.causes.is_none() && failure.test().is_none();
+            stored.expect == Expect::Pass && failure.finding.causes.is_none() && failure.part().is_none();
         if may_be_known && is_known(&failure, &self.search.place.corpus, runs) {
             return Verdict::Accepted;
         }

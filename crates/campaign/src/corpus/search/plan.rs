@@ -6,7 +6,7 @@ use sim::sweep::{Sweeps, is_variant};
 use sim::{Expansion, FaultKind, is_hosted};
 
 use crate::environment::DEFAULT_SEEDS;
-use crate::flaky::TestId;
+use crate::parts::PartId;
 use crate::report::Report;
 use crate::runner::{Campaign, Control};
 use crate::scenario::Scenario;
@@ -56,8 +56,8 @@ impl Plan {
         match search.fault_of(spec, stored) {
             // The run of the case has already tried each way to overlap its two requests.
             _ if case.mode.overlap.is_some() => Plan { variations: 0, new_runs: None },
-            // Each variation draws new delays in the test, as a fresh seed would.
-            _ if TestId::of_case(case).is_some() => Plan { variations, new_runs: None },
+            // Each variation disturbs the part anew, as a fresh seed would.
+            _ if PartId::of_case(case).is_some() => Plan { variations, new_runs: None },
             // The timing does not matter to a single fault at a request. Only its place does.
             Some(fault) => Plan { variations: 0, new_runs: Some(NewRuns::Targeted(fault, stored.clone().into())) },
             None if case.mode.examination.is_some() => Plan { variations: 0, new_runs: Some(seeds) },

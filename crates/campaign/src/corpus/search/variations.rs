@@ -9,8 +9,6 @@ use shrink::Premise;
 use sim::labels::is_reserved;
 use sim::{Action, Case, Domain, Expansion, Hex, Knob, Spec, SwitchBuckets, Time, is_hosted, mix};
 
-use crate::flaky::{self, TestId};
-
 /// The decisions that depend on the timing of a program.
 const DOMAINS: [Domain; 5] = [Domain::Draw, Domain::Latency, Domain::Disk, Domain::Unsynced, Domain::Torn];
 
@@ -25,11 +23,7 @@ const TIME_UNITS: [&str; 4] = ["_s", "_ms", "_us", "_ns"];
 
 /// Returns the variation with this number, which counts from 1.
 pub(super) fn variation(spec: &Spec, case: Case, number: u64) -> Case {
-    match TestId::of_case(&case) {
-        Some(_) => flaky::variation(case, number),
-        None if is_hosted(spec) => of_hosted_program(case, number),
-        None => of_state_machine(spec, case, number),
-    }
+    if is_hosted(spec) { of_hosted_program(case, number) } else { of_state_machine(spec, case, number) }
 }
 
 /// Replaces the decisions that depend on the timing of a program.

@@ -3,16 +3,19 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use campaign::{CalmFailure, CalmTests, Scenario, TEST_FAILED, TestId, first_run, with_search};
+use campaign::parts::PartId;
+use campaign::{Scenario, first_run, with_search};
 use programs::host::delays::short_time;
 use sim::{Expansion, Hex, Outcome};
 
+use super::baseline::{CalmFailure, CalmTests, TEST_FAILED};
 use super::choice::TestChoice;
 use super::command::TestRunner;
 use super::explanation::{self, quoted};
 use super::failures::{TestFailure, calm_failures};
 use super::record::{Ending, SharedRecord, TestRecord};
 use super::schedule::Schedule;
+use super::search::FlakySearch;
 use super::suspects::Suspects;
 use crate::runners::selection::Obedience;
 
@@ -93,10 +96,8 @@ impl Calm {
                 return Err(CalmRunError { reason, output: quoted(&record.lines, true) });
             } else {
                 let (tests, choice) = describe(&record, &outcome, runner, suspects, set_aside);
-                return Ok((
-                    with_search(scenario, choice),
-                    Calm { record: Arc::new(record), tests: Arc::new(tests), set_aside: names },
-                ));
+                let calm = Calm { record: Arc::new(record), tests: Arc::new(tests), set_aside: names };
+                return Ok((with_search(scenario, FlakySearch { choice, calm: Arc::clone(&calm.tests) }), calm));
             }
         }
     }
@@ -152,17 +153,17 @@ fn describe(
     let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
     let of_calm = |failure: &TestFailure| CalmFailure {
         signature: failure.signature(),
-        name: if failure.id == TestId::COMMAND { runner.name.clone() } else { failure.name.clone() },
+        name: if failure.id == PartId::WHOLE { runner.name.clone() } else { failure.name.clone() },
         sentence: explanation::of_calm_failure(failure, calm, &runner.folder),
         ends_command: has_stopped || failure.has_hung() || (failure.ending.is_some() && calm.running.is_some()),
     };
     let rare = if runner.has_rare { ", and writes can be split" } else { "" };
     let stall = short_time(runner.max_stall.as_nanos() as u64);
-    let set_aside = set_aside.into_iter().map(|it| (TestId::of_name(&it.name), it));
+    let set_aside = set_aside.into_iter().map(|it| (PartId::of_name(&it.name), it));
     let run = calm.ended.difference(&calm.skipped).copied();
     let choice = if runner.can_select(calm) { choice(calm, suspects) } else { TestChoice::default() };
     let tests = CalmTests {
-        tests: run.chain([TestId::COMMAND]).chain(failures.iter().map(|it| it.id)).collect(),
+        tests: run.chain([PartId::WHOLE]).chain(failures.iter().map(|it| it.id)).collect(),
         names_all: calm.names_passes && !calm.is_partial && !matches!(calm.ending, Some(Ending::Hung(_))),
         failures: failures.iter().map(|it| (it.id, of_calm(it))).chain(set_aside).collect(),
         command: runner.name.clone(),

@@ -1,6 +1,5 @@
 //! Which tests a fresh seed of `squall test` runs, and in which order.
 
-use campaign::search::Search;
 use sim::{Case, Hex, Seed, mix};
 
 /// The upper half of a seed that runs the suite backwards. That swaps each pair of tests, so one such run finds most dependencies.
@@ -31,15 +30,15 @@ pub(super) struct TestChoice {
     pub(super) can_order: bool,
 }
 
-impl Search for TestChoice {
+impl TestChoice {
     /// Returns the seed at an index of a campaign, in place of its usual one.
-    fn seed(&self, index: u64, usual: Seed) -> Seed {
+    pub(super) fn seed(&self, index: u64, usual: Seed) -> Seed {
         let is_backwards = index == INDEX_OF_BACKWARDS && self.has_orders();
         if is_backwards { Hex(usual.0 | BACKWARDS << u32::BITS) } else { usual }
     }
 
     /// Lists the tests of a fresh case. The whole suite gets about a third of the time.
-    fn adjust(&self, case: &mut Case) {
+    pub(super) fn adjust(&self, case: &mut Case) {
         let (seed, mode) = (case.seed.0, &mut case.mode);
         let seeds_per_whole =
             if self.active_per_all >= 2 { (2 * self.active_per_all).min(SEEDS_PER_WHOLE_MAX) } else { 1 };
@@ -56,9 +55,7 @@ impl Search for TestChoice {
             mode.tests = Some(self.all.clone());
         }
     }
-}
 
-impl TestChoice {
     fn has_orders(&self) -> bool {
         self.can_order && self.all.len() > 1
     }

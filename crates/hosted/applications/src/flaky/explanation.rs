@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use campaign::TestId;
 use campaign::figure::{Figure, Figures, ThreadStack};
+use campaign::parts::PartId;
 use os::delay::{DelayPlace, Delayed, Moment};
 use programs::host::delays::describe;
 
@@ -70,7 +70,7 @@ impl Explanation<'_> {
                 if let Some(Ending::Failed(how)) = &failure.ending { format!(" (it {how})") } else { String::new() };
             lines.push(format!("then {subject} failed{how}:"));
             lines.extend(output_of(failure, record));
-            let unended = calm.unended_in(record).filter(|_| failure.id == TestId::COMMAND).take(OTHER_THREADS_MAX);
+            let unended = calm.unended_in(record).filter(|_| failure.id == PartId::WHOLE).take(OTHER_THREADS_MAX);
             lines.extend(unended.map(|name| format!("test `{name}` had not ended")));
         }
         // The test has passed without what it also lacks in the calm run.

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use campaign::{TEST_FAILED, TEST_HUNG, TestId};
+use campaign::parts::PartId;
 use sim::{Claim, Class, Outcome, Time};
 
+use super::baseline::{TEST_FAILED, TEST_HUNG};
 use super::missing::{interrupted, missing_tests};
 use super::record::{Ending, FailedTest, TestRecord};
 use crate::runners::first_name;
@@ -13,7 +14,7 @@ use crate::runners::selection::Obedience;
 /// A test that has failed or hung, or the command itself.
 #[derive(Clone)]
 pub(super) struct TestFailure {
-    pub(super) id: TestId,
+    pub(super) id: PartId,
     /// Such as "test `adds`".
     pub(super) subject: String,
     pub(super) name: String,
@@ -73,19 +74,19 @@ pub(super) fn calm_failures(calm: &TestRecord, end: Time) -> Vec<TestFailure> {
 pub(super) fn early_exit(
     record: &TestRecord,
     usual: &TestRecord,
-    own: Option<TestId>,
+    own: Option<PartId>,
     end: Time,
 ) -> Option<TestFailure> {
     let missing = missing_tests(record, usual)?;
-    let of_case = missing.iter().find(|name| Some(TestId::of_name(name)) == own);
+    let of_case = missing.iter().find(|name| Some(PartId::of_name(name)) == own);
     let culprit = of_case.or(interrupted(record)).or(missing.first().filter(|_| missing.len() == 1));
-    let failure = TestFailure::at_end(culprit.filter(|_| own != Some(TestId::COMMAND)), record, end);
+    let failure = TestFailure::at_end(culprit.filter(|_| own != Some(PartId::WHOLE)), record, end);
     Some(TestFailure { missing, ..failure })
 }
 
 /// Whether a line such as `not ok` is the failure of a test, and of its first try.
 fn counts(test: &FailedTest, record: &TestRecord, calm: &TestRecord, expects_failures: bool) -> bool {
-    let (first, is_known) = (first_name(&test.name), calm.ended.contains(&TestId::of_name(&test.name)));
+    let (first, is_known) = (first_name(&test.name), calm.ended.contains(&PartId::of_name(&test.name)));
     let is_later_try = !is_known && first != test.name && record.has_failed(first);
     let is_expected = expects_failures && (!is_known || calm.has_failed(&test.name));
     test.is_retried || !(is_later_try || is_expected)
@@ -97,7 +98,7 @@ fn is_of_retry(test: &FailedTest, record: &TestRecord) -> bool {
 
 impl TestFailure {
     fn of_test(name: &str, time: Time, period: usize, line: Option<usize>) -> TestFailure {
-        let (id, subject) = (TestId::of_name(name), format!("test `{name}`"));
+        let (id, subject) = (PartId::of_name(name), format!("test `{name}`"));
         TestFailure { id, subject, name: name.to_owned(), ending: None, missing: Vec::new(), time, period, line }
     }
 
@@ -106,18 +107,14 @@ impl TestFailure {
         let named =
             TestFailure::of_test(culprit.map_or("the command", String::as_str), end, record.periods.len(), None);
         let named = TestFailure { ending: record.ending.clone(), ..named };
-        if culprit.is_some() {
-            named
-        } else {
-            TestFailure { id: TestId::COMMAND, subject: named.name.clone(), ..named }
-        }
+        if culprit.is_some() { named } else { TestFailure { id: PartId::WHOLE, subject: named.name.clone(), ..named } }
     }
 
     /// Whether another run has the same failure, or any that its runner does not name.
     pub(super) fn is_in(&self, other: &TestRecord) -> bool {
         if self.is_early_exit() {
-            let own = if self.id == TestId::COMMAND { self.missing.last() } else { Some(&self.name) };
-            return own.is_some_and(|name| !other.ended.contains(&TestId::of_name(name)));
+            let own = if self.id == PartId::WHOLE { self.missing.last() } else { Some(&self.name) };
+            return own.is_some_and(|name| !other.ended.contains(&PartId::of_name(name)));
         }
         let is_unnamed = self.ending.is_some() && matches!(other.ending, Some(Ending::Failed(_) | Ending::Hung(_)));
         is_unnamed || other.has_failed(&self.name)
@@ -137,7 +134,7 @@ impl TestFailure {
 
     /// The claim omits the reason, so that all failures of one test are one finding.
     pub(super) fn violation(&self, outcome: &Outcome) -> sim::Finding {
-        let (test, has_hung) = ((self.id != TestId::COMMAND).then(|| self.name.clone()), self.has_hung());
+        let (test, has_hung) = ((self.id != PartId::WHOLE).then(|| self.name.clone()), self.has_hung());
         let class = if has_hung { Class::Liveness } else { Class::Safety };
         sim::Finding::new(class, self.signature(), Claim::TestFailed { test, has_hung }, self.time, outcome.events)
     }
@@ -154,7 +151,7 @@ mod tests {
         let mut record = TestRecord { ending: Some(ending.clone()), ..TestRecord::default() };
         for word in tests.split_whitespace() {
             let name = word.to_lowercase().replace('2', " (2)").replace('3', " (3)");
-            record.ended.insert(TestId::of_name(&name));
+            record.ended.insert(PartId::of_name(&name));
             record.names_passes = true;
             record.periods.push(Some(name.clone()));
             match word.starts_with(char::is_uppercase) {
@@ -206,7 +203,7 @@ mod tests {
             ..of(tests)
         };
         let in_go = |tests| TestRecord { obedience: Obedience::Go, ..of(tests) };
-        let skipping = |tests, name| TestRecord { skipped: [TestId::of_name(name)].into(), ..of(tests) };
+        let skipping = |tests, name| TestRecord { skipped: [PartId::of_name(name)].into(), ..of(tests) };
         let rows = [
             (of("a b c"), of("a"), Some("the command")),
             (of("a b"), of("a"), Some("b")),
@@ -228,7 +225,7 @@ mod tests {
         for (row, (usual, run, expected)) in rows.into_iter().enumerate() {
             assert_eq!(early_exit(&run, &usual, None, Time::ZERO).map(|it| it.name).as_deref(), expected, "row {row}");
         }
-        let own = early_exit(&of("a"), &of("a b c"), Some(TestId::of_name("c")), Time::ZERO);
+        let own = early_exit(&of("a"), &of("a b c"), Some(PartId::of_name("c")), Time::ZERO);
         assert_eq!(own.unwrap().name, "c");
     }
 }

@@ -3,19 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use campaign::{
-    CalmTests, EndsAtResult, ErrorLog, FailedTest, ForReport, JudgedRun, Reruns, Scenario, TestId, TestNews, TestTrail,
-    count_tests, judged_by,
-};
+use campaign::parts::{EndsAtResult, FailedParts, PartId};
+use campaign::{Annex, ErrorLog, ForReport, JudgedRun, Reruns, Scenario, judged_by};
 use sim::{Case, CaseError, End, Expansion, Hex, Outcome, Time};
 
+use super::baseline::CalmTests;
 use super::calm::{Calm, CalmRunError};
 use super::command::TestRunner;
 use super::explanation::Explanation;
 use super::failures::{TestFailure, early_exit, failures};
 use super::record::{Ending, SharedRecord, TestRecord};
 use super::schedule::Schedule;
+use super::summary::count_tests;
 use super::suspects::Suspects;
+use super::trail::{FailurePlace, TestTrail};
 use crate::control::{CaseCache, ControlRun};
 use crate::runners::selection::Obedience;
 
@@ -36,7 +37,6 @@ struct FlakyJudge {
 pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>, suspects: &Suspects) -> Result<Scenario, CalmRunError> {
     let (scenario, calm) = Calm::run(scenario, &runner, suspects)?;
     let calm_case = scenario.spec().expand(Hex(1), &Expansion::default());
-    let scenario = scenario.with_constant(Arc::clone(&calm.tests));
     let judge = FlakyJudge { runner, calm, calm_case, calm_runs: CaseCache::new(CALM_RUNS_MAX) };
     Ok(judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run)))
 }
@@ -94,12 +94,11 @@ impl FlakyJudge {
             Explanation { failure: &first, record, calm, tests, folder, again: &again }.story(&delays)
         });
         if let Some(errors) = reruns.constant::<ErrorLog>() {
-            errors.lock().test_news = TestNews {
-                has_failed: true,
+            errors.lock().failed_parts = Some(FailedParts {
                 further: all.iter().map(|it| (it.id, it.violation(&outcome))).collect(),
-                trail: Arc::new(trail),
+                trail: Annex::new(trail),
                 story: story.unwrap_or_default(),
-            };
+            });
         }
         Ok(outcome)
     }
@@ -121,7 +120,7 @@ impl FlakyJudge {
         if record.ending != Some(Ending::Succeeded) || failures.iter().any(may_stop) {
             return Ok(());
         }
-        let compare = |usual: &TestRecord| early_exit(record, usual, TestId::of_case(case), end);
+        let compare = |usual: &TestRecord| early_exit(record, usual, PartId::of_case(case), end);
         // For a selection, `calm` is only an estimate: a runner may be unable to select a test, or the test may be gone.
         let is_complete = || self.calm.record.names_passes && calm.unended_in(record).next().is_none();
         failures.extend(match &case.mode.tests {
@@ -180,14 +179,14 @@ impl FlakyJudge {
         let mut positions = BTreeMap::from_iter(tests.iter().cloned().zip(0..));
         let mut place = |failure: &TestFailure| {
             // A test that hangs has no period, and neither has one whose runner names only failures.
-            let position = (can_select && failure.id != TestId::COMMAND).then(|| {
+            let position = (can_select && failure.id != PartId::WHOLE).then(|| {
                 *positions.entry(record.unit_of(&failure.name).to_owned()).or_insert_with_key(|unit| {
                     tests.push(unit.clone());
                     tests.len() - 1
                 })
             });
             let is_new = !self.calm.tests.has_failure(failure.id, failure.signature());
-            (failure.id, FailedTest { position, period: failure.period, is_new })
+            (failure.id, FailurePlace { position, period: failure.period, is_new })
         };
         let failed = failures.iter().map(&mut place).collect();
         let delays = record.delays.iter().map(|(period, delayed)| schedule.list(*period, delayed.delay)).collect();
@@ -200,9 +199,8 @@ impl FlakyJudge {
         // A runner that names only its failures has passed all others, if it has come to its end.
         let is_complete = !record.names_passes && failures.iter().all(|it| it.ending.is_none());
         let has_all = !record.is_partial && self.calm.set_aside.is_empty();
-        let has_ended = |id: &TestId| {
-            record.has_run(*id) || (has_all && (has_succeeded || (is_complete && *id != TestId::COMMAND)))
-        };
+        let has_ended =
+            |id: &PartId| record.has_run(*id) || (has_all && (has_succeeded || (is_complete && *id != PartId::WHOLE)));
         let recovered = self.calm.tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
         count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);
     }

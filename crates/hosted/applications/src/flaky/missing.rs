@@ -1,6 +1,6 @@
 //! The tests that have no result although their command has succeeded, as after `exit(0)` in the code under test.
 
-use campaign::TestId;
+use campaign::parts::PartId;
 
 use super::record::{Ending, TestRecord};
 use crate::runners::selection::Obedience;
@@ -22,7 +22,7 @@ pub(super) fn missing_tests(record: &TestRecord, usual: &TestRecord) -> Option<V
 
 /// Returns the last test that has begun and not ended. Only our plugins and listeners are certain to report each end.
 pub(super) fn interrupted(record: &TestRecord) -> Option<&String> {
-    let is_open = |name: &&String| !record.ended.contains(&TestId::of_name(name));
+    let is_open = |name: &&String| !record.ended.contains(&PartId::of_name(name));
     match record.obedience {
         Obedience::Plugin => record.running.as_ref().filter(is_open),
         // `node --test` goes on with the next file after the process of one file has exited.
@@ -39,7 +39,7 @@ fn unreached<'a>(record: &'a TestRecord, usual: &'a TestRecord) -> impl Iterator
     // The number of subtests, and of assertions with one name, can depend on the timing.
     let is_missing = |name: &&String| {
         let unit = record.unit_of(first_name(name));
-        !record.ended.contains(&TestId::of_name(unit)) && !record.lines.iter().any(|line| go::is_result_of(line, unit))
+        !record.ended.contains(&PartId::of_name(unit)) && !record.lines.iter().any(|line| go::is_result_of(line, unit))
     };
     usual.unended_in(record).filter(move |_| has_fewer && !skips_group).filter(is_missing)
 }

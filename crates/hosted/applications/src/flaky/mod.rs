@@ -12,25 +12,35 @@
 //! | `failures` | the failures that this proves |
 //! | `missing` | the tests that a successful command has left without a result |
 //! | `suspects` | the tests that CI already suspects |
-//! | `calm` | the run without delays |
+//! | `calm`, `baseline` | the run without delays, and what it has shown |
+//! | `search` | the interface to a campaign |
+//! | `choice` | the tests of each fresh seed |
+//! | `summary` | the lines and the gaps of a campaign's report |
+//! | `trail`, `fewest_tests`, `fewest_delays` | what has led to a failure, and the search for its smallest case |
 //! | `judge` | the verdict on each other run |
 //! | `order` | the other test on which a failure depends |
 //! | `explanation` | the delays of a failure, with the place of each thread |
 //! | `places` | those places, from the stacks of an executable or from the output of Python |
 
+mod baseline;
 mod calm;
 mod choice;
 mod command;
 mod explanation;
 mod failures;
+mod fewest_delays;
+mod fewest_tests;
 mod judge;
 mod missing;
 mod order;
 mod places;
 mod record;
 mod schedule;
+mod search;
+mod summary;
 mod supervisor;
 mod suspects;
+mod trail;
 
 use std::time::Duration;
 

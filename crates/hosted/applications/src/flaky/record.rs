@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use campaign::TestId;
+use campaign::parts::PartId;
 use os::delay::{Delayed, ThreadStack};
 use sim::Time;
 
@@ -44,9 +44,9 @@ pub(super) struct TestRecord {
     /// The tests that the runner has announced.
     pub(super) started: Vec<String>,
     /// The named tests that have ended.
-    pub(super) ended: BTreeSet<TestId>,
+    pub(super) ended: BTreeSet<PartId>,
     /// Those of them that the runner has skipped.
-    pub(super) skipped: BTreeSet<TestId>,
+    pub(super) skipped: BTreeSet<PartId>,
     pub(super) names_passes: bool,
     pub(super) failed: Vec<FailedTest>,
     /// The test that the runner has announced, until it ends.
@@ -150,13 +150,13 @@ impl TestRecord {
     }
 
     /// Whether a test has a result other than a skip.
-    pub(super) fn has_run(&self, id: TestId) -> bool {
+    pub(super) fn has_run(&self, id: PartId) -> bool {
         self.ended.contains(&id) && !self.skipped.contains(&id)
     }
 
     /// Returns those of its tests that have no result in another run, in the order of their ends.
     pub(super) fn unended_in<'a>(&'a self, other: &'a TestRecord) -> impl Iterator<Item = &'a String> {
-        self.periods.iter().flatten().filter(|name| !other.ended.contains(&TestId::of_name(name)))
+        self.periods.iter().flatten().filter(|name| !other.ended.contains(&PartId::of_name(name)))
     }
 
     /// Returns the lines that follow the one at a position, up to the next test.

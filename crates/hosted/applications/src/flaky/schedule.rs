@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use campaign::{ListedDelay, TestId};
+use campaign::parts::PartId;
 use os::delay::{Delay, DelayKind, DelayPlan, DelaySource, Moment};
 use sim::knobs::{MAX_STALL_NS, RARE_DELAYS};
 use sim::{Case, DelayAmount, content_hash, mix};
 
 use super::record::TestRecord;
+use super::trail::ListedDelay;
 use crate::runners::selection::Selection;
 
 /// If the runner does not tell of its start, one of this many seeds has delays from its boot on. Those cannot share a snapshot.
@@ -36,7 +37,7 @@ pub(super) struct Schedule {
     /// None runs all tests that are not set aside.
     tests: Option<Vec<String>>,
     set_aside: Arc<[String]>,
-    pub(super) test: Option<TestId>,
+    pub(super) test: Option<PartId>,
     pub(super) boot_seed: u64,
     /// Whether the run ends once that test has failed.
     pub(super) ends_at_failure: bool,
@@ -66,7 +67,7 @@ impl Schedule {
             calm,
             tests: case.mode.tests.clone(),
             set_aside,
-            test: TestId::of_case(case),
+            test: PartId::of_case(case),
             boot_seed: case.boot_seed().unwrap_or(case.seed).0,
             ends_at_failure: false,
             question: None,
@@ -125,7 +126,7 @@ impl Schedule {
 
     fn id_of(&self, period: usize) -> u64 {
         let name = self.calm.as_ref().and_then(|calm| calm.periods.get(period)?.as_ref());
-        name.map_or(period as u64, |name| TestId::of_name(name).number())
+        name.map_or(period as u64, |name| PartId::of_name(name).number())
     }
 }
 

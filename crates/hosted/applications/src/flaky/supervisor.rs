@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::TestId;
+use campaign::parts::PartId;
 use os::message::{Exit, Output, Stream};
 use programs::host::exit::ExitVerdict;
 use programs::host::supervisor::{Supervisor, SupervisorAction};
@@ -135,7 +135,7 @@ impl TestSupervisor {
                 match record.failed.iter_mut().rfind(is_own) {
                     Some(test) => test.line = record.lines.len() - 1,
                     // Rust also reports the tests that have passed, on request.
-                    None if record.ended.contains(&TestId::of_name(&name)) => {}
+                    None if record.ended.contains(&PartId::of_name(&name)) => {}
                     None => self.take_result(&name, TestStatus::Failed, record, io),
                 }
             }
@@ -150,7 +150,7 @@ impl TestSupervisor {
     }
 
     fn take_result(&mut self, name: &str, status: TestStatus, record: &mut TestRecord, io: &mut Io<'_, Vocabulary>) {
-        let (id, Schedule { test, ends_at_failure, .. }) = (TestId::of_name(name), &*self.schedule);
+        let (id, Schedule { test, ends_at_failure, .. }) = (PartId::of_name(name), &*self.schedule);
         record.ended.insert(id);
         record.names_passes |= status == TestStatus::Passed;
         match status {

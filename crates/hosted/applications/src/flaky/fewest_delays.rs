@@ -5,20 +5,13 @@
 //! 3. Delays that only add up become one.
 //! 4. Each remaining delay gets as short as it can be, which tells the reader the timeout or the sleep that it outlasts.
 
-use std::cell::Cell;
-use std::sync::Arc;
-use std::time::Duration;
-
-use shrink::{Shrunk, Size};
+use campaign::Annex;
+use campaign::parts::{self, PartId, SmallCase};
 use sim::knobs::MAX_STALL_NS;
-use sim::{Case, DelayAmount, Outcome, RunOptions};
+use sim::{Case, DelayAmount};
 
 use super::fewest_tests::{self, Delays};
-use super::{Failure, Runs};
-use crate::environment::{unless_slow, within};
-use crate::flaky::{EndsAtResult, ListedDelay, TestTrail, variation};
-use crate::memo::Memo;
-use crate::stored::StoredCase;
+use super::trail::{ListedDelay, TestTrail, variation};
 
 /// The search for the time of a delay ends within this fraction of it.
 const PRECISION: u64 = 8;
@@ -26,33 +19,17 @@ const PRECISION: u64 = 8;
 /// A system call takes this time.
 const SHORTEST_NS: u64 = 1_000;
 
-/// Returns the failure with the smallest case so far, once the search has ended or has no `time_left` after so many runs.
-/// Returns none for the consequence of another failure.
-pub(crate) fn shrink(
-    runs: &Runs<'_>,
-    failure: Failure,
-    time_left: &dyn Fn(u64) -> Option<Duration>,
-) -> Option<Failure> {
-    let (memo, phase, test) = (Memo::default(), failure.phase(runs, "shrinking"), failure.test()?);
-    let (mut count, mut events, is_cut_short) = (0, 0, Cell::new(false));
-    let mut run = |case: &Case| -> Option<Arc<TestTrail>> {
-        // Without its first run, no case could list its delays or its tests.
-        let time = if count == 0 { Some(Duration::MAX) } else { time_left(count) };
-        let add = |context: &mut sim::RunContext| context.insert(Arc::new(EndsAtResult));
-        let run = || memo.run(|| runs.run_watched(case, RunOptions::default(), None, &add));
-        let ended = time.filter(|_| !is_cut_short.get()).and_then(|time| within(move |age| age >= time, run).ok());
-        is_cut_short.set(ended.is_none());
-        let (outcome, errors) = ended?.ok()?;
-        (count, events) = (count + 1, events + outcome.events);
-        phase.update(|| format!("{}: shrinking a flaky test, {count} runs", case.scenario));
-        repeats(&failure, &outcome).then_some(errors.test_news.trail)
+/// Returns the smallest case in which a test fails, or none for the consequence of another failure.
+pub(super) fn shrink(case: &Case, test: PartId, trail: &Annex, run: &mut parts::Trial<'_>) -> Option<SmallCase> {
+    let (mut original, trail) = (case.clone(), trail_in(trail));
+    let mut delays_after = |case: &Case| {
+        let annex = run(case)?;
+        let trail = trail_in(&annex);
+        Some(trail.delays_of(trail.failed[&test]).to_vec())
     };
-    let mut original = failure.stored.case.clone();
-    let Some(trail) = failure.trail.clone().or_else(|| run(&original)) else { return Some(failure) };
-    let mut delays_after = |case: &Case| run(case).map(|trail| trail.delays_of(trail.failed[&test]).to_vec());
     let failed = trail.failed[&test];
     let mut delays = trail.delays_of(failed).to_vec();
-    let with_few_tests = fewest_tests::fewest(&trail, failed, &mut |tests, delays| {
+    let with_few_tests = fewest_tests::fewest(trail, failed, &mut |tests, delays| {
         let mut case = match delays {
             Delays::Listed(delays) => with_delays(&original, delays),
             Delays::Varied(number) => variation(with_delays(&original, &[]), number),
@@ -68,43 +45,11 @@ pub(crate) fn shrink(
     }
     let (all, max_stall_ns) = (delays.len(), original.knobs.get(MAX_STALL_NS).copied().unwrap_or(0));
     let few = fewest(delays, max_stall_ns, &mut |delays| delays_after(&with_delays(&original, delays)));
-
-    // The search has left out the rest of the command, whose exit code must still confirm the failure.
-    let case = with_delays(&original, &few);
-    let Some(Ok(outcome)) = unless_slow(|| memo.run(|| runs.run(&case))) else { return Some(failure) };
-    let size = |delays: usize, time: sim::Time| Size {
-        faults: delays as u32,
-        nodes: 0,
-        operations: 0,
-        virtual_ns: time.as_nanos(),
-    };
-    let (from, to) =
-        (size(all, failure.finding.time), size(few.len(), outcome.violation().map_or(outcome.time, |it| it.time)));
-    let shrunk = Some(Shrunk { from, to, runs: count, events, minimal: !is_cut_short.get() });
-    let stored = StoredCase { case, shrunk, ..(*failure.stored).clone() };
-    Some(Failure::of(runs.scenario, &stored, &outcome).filter(|_| repeats(&failure, &outcome)).unwrap_or(failure))
+    Some(SmallCase { case: with_delays(&original, &few), faults_before: all, faults: few.len() })
 }
 
-impl Failure {
-    /// Returns the time for which a machine must stall so that a test fails. The shorter it is, the more often that happens in CI.
-    pub(crate) fn stall_ns(&self) -> u64 {
-        let time_ns = |delay: &sim::Delay| match delay.amount {
-            // It holds for each system call of the test.
-            _ if delay.kind == "slow" => u64::MAX,
-            DelayAmount::TimeNs(time_ns) => time_ns,
-            DelayAmount::Seed(_) => 0,
-        };
-        match &self.stored.case.mode.delays {
-            Some(delays) => delays.iter().map(time_ns).fold(0, u64::saturating_add),
-            None => self.test().map_or(0, |_| u64::MAX),
-        }
-    }
-}
-
-fn repeats(failure: &Failure, outcome: &Outcome) -> bool {
-    outcome
-        .violation()
-        .is_some_and(|it| it.signature == failure.finding.signature && it.identity() == failure.finding.identity())
+fn trail_in(annex: &Annex) -> &TestTrail {
+    annex.get().expect("the judge gives each failed test a trail")
 }
 
 fn with_delays(case: &Case, delays: &[ListedDelay]) -> Case {

@@ -1,6 +1,6 @@
 //! Finds the few tests that must run for one of them to fail. Mostly that is the test alone, so each further run is cheap.
 
-use crate::flaky::{FailedTest, ListedDelay, TestTrail};
+use super::trail::{FailurePlace, ListedDelay, TestTrail};
 
 /// The runs with new delays that a test gets alone. In a fresh process, its old delays may fall on other places.
 const VARIATIONS: u64 = 48;
@@ -19,7 +19,7 @@ pub(super) type Trial<'a> = dyn FnMut(&[String], Delays<'_>) -> Option<Vec<Liste
 /// of their failures has no result.
 pub(super) fn fewest(
     trail: &TestTrail,
-    failed: FailedTest,
+    failed: FailurePlace,
     fails: &mut Trial<'_>,
 ) -> Option<(Vec<String>, Vec<ListedDelay>)> {
     let position = failed.position?;
@@ -45,17 +45,18 @@ pub(super) fn fewest(
 
 #[cfg(test)]
 mod tests {
+    use campaign::parts::PartId;
+
     use super::*;
-    use crate::flaky::TestId;
 
     /// The last of 1,000 tests has failed, and perhaps the first one.
     fn search(has_first_failed: bool, needs: &[&str]) -> (Option<Vec<String>>, usize) {
-        let failed = |position| FailedTest { position: Some(position), period: position, is_new: true };
+        let failed = |position| FailurePlace { position: Some(position), period: position, is_new: true };
         let positions = [999].into_iter().chain(has_first_failed.then_some(0));
         let trail = TestTrail {
             tests: (0..1_000).map(|it| it.to_string()).collect(),
             delays: Vec::new(),
-            failed: positions.map(|it| (TestId::of_name(&it.to_string()), failed(it))).collect(),
+            failed: positions.map(|it| (PartId::of_name(&it.to_string()), failed(it))).collect(),
         };
         let mut cost = 0;
         let found = fewest(&trail, failed(999), &mut |tests, _| {

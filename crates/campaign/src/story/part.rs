@@ -1,17 +1,24 @@
-//! The report of a flaky test. Its judge has the delays and the output, so the events of the engine would add nothing.
+//! The report of a failed [part](crate::parts). Its judge tells the cause and the output, so the events of the engine would add nothing.
 
 use sim::{Record, Remark};
 
 use super::block::RunFacts;
 use super::opening::Account;
 use super::{FailureReport, ReplayCommand};
+use crate::figure::Figures;
 use crate::run::Failure;
 use crate::run::failure::Rerun;
 
 impl FailureReport {
     /// Completes a brief report.
-    pub(super) fn of_test(mut self, failure: &Failure, rerun: &Rerun, replay: &ReplayCommand) -> FailureReport {
-        let account = || Account { lines: Vec::new(), details: rerun.errors.test_news.story.clone() };
+    pub(super) fn of_part(
+        mut self,
+        failure: &Failure,
+        story: &Figures,
+        rerun: &Rerun,
+        replay: &ReplayCommand,
+    ) -> FailureReport {
+        let account = || Account { lines: Vec::new(), details: story.clone() };
         (self.opening, self.cause) = (account(), account());
         let shrunk = failure.stored.shrunk.clone();
         let is_delay = |record: &&Record| matches!(record.remark(), Some(Remark::Delay { .. }));

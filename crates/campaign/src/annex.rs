@@ -1,0 +1,43 @@
+//! A value that a campaign carries from one part of a search to another, and never reads.
+
+use std::any::Any;
+use std::fmt;
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
+
+/// At most one value, of a type that only its search knows. Clones share it, and only they are equal.
+#[derive(Clone, Default)]
+pub struct Annex(Option<Arc<dyn Any + Send + Sync + RefUnwindSafe>>);
+
+impl Annex {
+    /// Holds a value.
+    pub fn new(value: impl Any + Send + Sync + RefUnwindSafe) -> Annex {
+        Annex(Some(Arc::new(value)))
+    }
+
+    /// Returns the value, if there is one.
+    ///
+    /// # Panics
+    /// Panics if it has another type.
+    pub fn get<T: Any>(&self) -> Option<&T> {
+        let value: &dyn Any = self.0.as_deref()?;
+        Some(value.downcast_ref().expect("the writer and the reader of an annex agree on its type"))
+    }
+}
+
+impl PartialEq for Annex {
+    fn eq(&self, other: &Annex) -> bool {
+        match (&self.0, &other.0) {
+            (Some(own), Some(other)) => Arc::ptr_eq(own, other),
+            (own, other) => own.is_none() && other.is_none(),
+        }
+    }
+}
+
+impl Eq for Annex {}
+
+impl fmt::Debug for Annex {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Annex").finish_non_exhaustive()
+    }
+}

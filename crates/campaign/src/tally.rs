@@ -1,0 +1,105 @@
+//! What a search adds to the report of its campaign. The campaign only renders these values.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use crate::health_check::HealthCheck;
+
+/// The share of a search in one report. The defaults add nothing.
+pub trait Tally: CloneTally + Send + Sync {
+    /// Returns what the report says for it.
+    fn summary(&self, _: &Totals) -> Summary {
+        Summary::default()
+    }
+
+    /// Returns the gaps with a subject that its summary can have. A user can accept them before any campaign.
+    fn possible_gaps(&self) -> Vec<Gap> {
+        Vec::new()
+    }
+
+    /// Whether the runs so far would have shown one of its gaps, so that an acceptance is out of date if they have not.
+    fn would_show(&self, _check: &str, _subject: Option<&str>) -> bool {
+        false
+    }
+}
+
+/// Lets a report be cloned. Each tally with [`Clone`] has it.
+pub trait CloneTally {
+    /// Returns a clone.
+    fn boxed(&self) -> Box<dyn Tally>;
+}
+
+/// What the campaign has counted by itself.
+pub struct Totals {
+    /// The number of seeds.
+    pub seeds: u64,
+    /// The number of all runs with its noun, such as `40 seeds`.
+    pub runs: String,
+    /// The facts and labels that some seed has reported.
+    pub counts: BTreeMap<&'static str, LabelTotal>,
+    /// Whether a run has failed.
+    pub has_failure: bool,
+    /// Whether a run has a failure that the scenario does not accept.
+    pub has_new_failure: bool,
+}
+
+/// The occurrences of one fact or label.
+#[derive(Clone, Copy, Default)]
+pub struct LabelTotal {
+    /// In all seeds together.
+    pub total: u64,
+    /// In the median seed.
+    pub median: u64,
+}
+
+/// The words and values that a search has for a report.
+#[derive(Default)]
+pub struct Summary {
+    /// What has held if no run has failed, in place of the promises of the properties.
+    pub held: Option<String>,
+    /// The lines that each summary prints.
+    pub notes: Vec<String>,
+    /// What the campaign has failed to test.
+    pub gaps: Vec<Gap>,
+}
+
+/// Something that the user takes as tested, and that is not.
+pub struct Gap {
+    /// Its kind, which has the advice.
+    pub check: HealthCheck,
+    /// What it is about, if the user accepts each such gap separately.
+    pub subject: Option<String>,
+    /// What the campaign has seen.
+    pub seen: String,
+}
+
+/// The tally of a search that adds nothing.
+#[derive(Clone)]
+pub(crate) struct NoTally;
+
+impl Tally for NoTally {}
+
+impl Totals {
+    /// Returns the occurrences of a fact or label.
+    pub fn count(&self, label: &str) -> LabelTotal {
+        self.counts.get(label).copied().unwrap_or_default()
+    }
+}
+
+impl<T: Tally + Clone + 'static> CloneTally for T {
+    fn boxed(&self) -> Box<dyn Tally> {
+        Box::new(self.clone())
+    }
+}
+
+impl Clone for Box<dyn Tally> {
+    fn clone(&self) -> Box<dyn Tally> {
+        (**self).boxed()
+    }
+}
+
+impl fmt::Debug for dyn Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Tally").finish_non_exhaustive()
+    }
+}
