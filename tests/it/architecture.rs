@@ -62,7 +62,7 @@ const RULES: &[Rule] = &[
     Rule { name: "explain", inside: &["sim"], outside: Only(&[]) },
     Rule { name: "shrink", inside: &["sim"], outside: Only(&["serde"]) },
     Rule { name: "campaign", inside: &["explain", "oracle", "shrink", "sim"], outside: Anything },
-    Rule { name: "fault-sweep", inside: &["campaign", "sim"], outside: Only(&[]) },
+    Rule { name: "fault-sweep", inside: &["campaign", "sim"], outside: Only(&["serde", "serde_json"]) },
     Rule { name: "wire", inside: &[], outside: Only(&[]) },
     // The simulated operating system knows no engine, so that the engine needs no `unsafe` code.
     Rule { name: "os", inside: &["intercept"], outside: Only(&["libc", "postcard", "serde", "serde_bytes"]) },
@@ -118,7 +118,7 @@ const RULES: &[Rule] = &[
     // The judges know no scenario file.
     Rule {
         name: "applications",
-        inside: &["campaign", "decoders", "os", "programs", "sim", "databases"],
+        inside: &["campaign", "decoders", "fault-sweep", "os", "programs", "sim", "databases"],
         outside: Only(&["parking_lot", "roxmltree", "serde_json", "shlex", "thiserror"]),
     },
     Rule {
@@ -149,7 +149,7 @@ const RULES: &[Rule] = &[
     Rule { name: "history", inside: &["campaign", "oracle", "sim"], outside: Anything },
     Rule {
         name: "cargo-squall",
-        inside: &["applications", "async", "campaign", "history", "scenario-file", "sim"],
+        inside: &["applications", "async", "campaign", "fault-sweep", "history", "scenario-file", "sim"],
         outside: Anything,
     },
     // It only re-exports.

@@ -23,6 +23,18 @@ impl Annex {
         let value: &dyn Any = self.0.as_deref()?;
         Some(value.downcast_ref().expect("the writer and the reader of an annex agree on its type"))
     }
+
+    /// Returns the value for a change that no clone sees. An empty annex gets the default first.
+    ///
+    /// # Panics
+    /// Panics if the value has another type.
+    pub fn edit<T: Any + Clone + Default + Send + Sync + RefUnwindSafe>(&mut self) -> &mut T {
+        if self.0.as_mut().and_then(Arc::get_mut).is_none() {
+            *self = Annex::new(self.get::<T>().cloned().unwrap_or_default());
+        }
+        let value: &mut dyn Any = self.0.as_mut().and_then(Arc::get_mut).expect("no clone shares the value");
+        value.downcast_mut().expect("the writers of an annex agree on its type")
+    }
 }
 
 impl PartialEq for Annex {
@@ -39,5 +51,19 @@ impl Eq for Annex {}
 impl fmt::Debug for Annex {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Annex").finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn edit_begins_with_the_default_and_leaves_clones_alone() {
+        let mut annex = Annex::default();
+        *annex.edit::<u64>() += 1;
+        let earlier = annex.clone();
+        *annex.edit::<u64>() += 1;
+        assert_eq!([earlier.get::<u64>(), annex.get::<u64>()], [Some(&1), Some(&2)]);
     }
 }

@@ -96,6 +96,8 @@
 //! | `scenario` | a system under test with its expectations |
 //! | `search` | the interface of a strategy that proposes further cases |
 //! | `tally` | what a search adds to a report |
+//! | `table` | a table of graded results |
+//! | `fields` | JSON fields that only a search knows |
 //! | `points` | what such a search has tried |
 //! | `errors` | the errors of the servers in one run |
 //! | `parts` | runs whose independent parts fail separately |
@@ -130,6 +132,7 @@ mod errors;
 mod exit;
 mod expected;
 mod export;
+mod fields;
 pub mod figure;
 mod first_run;
 mod halt;
@@ -151,6 +154,7 @@ pub mod search;
 mod secrets;
 mod stored;
 mod story;
+pub mod table;
 pub mod tally;
 mod template;
 mod triage;
@@ -166,12 +170,12 @@ pub use environment::{
     parse_seed, shell_line, shell_quoted,
 };
 pub use errors::{
-    DependencyRequest, Doubt, ErrorLog, Excuse, IncidentKind, IncidentRules, OpenConnection, OperationNews, PairReport,
-    PairResult, PairTally, PairToOverlap, Reaction, RequestTimings, Route, RouteEntry, RouteTally, RunErrors,
-    ServerError, TestTally, first_fault, without_faults,
+    ErrorLog, IncidentKind, IncidentRules, OpenConnection, RunErrors, ServerError, Verdicts, first_fault,
+    without_faults,
 };
 pub use exit::Exit;
 pub use expected::Expected;
+pub use fields::Fields;
 pub use first_run::{LastLines, first_run};
 pub use halt::Visit;
 pub use health_check::HealthCheck;
@@ -179,7 +183,7 @@ pub use inert::inert;
 pub use logs::{plain, template as line_template};
 pub use memo::Memo;
 pub use points::{SweptPoint, UntestedValues};
-pub use quantity::Span;
+pub use quantity::{Span, counted, in_words};
 pub use real_inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,

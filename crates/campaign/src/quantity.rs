@@ -69,12 +69,12 @@ fn tenths(count: u64, unit: u64) -> String {
 }
 
 /// Returns a count with its noun, whose plural ends with `s`.
-pub(crate) fn counted(count: u64, noun: &str) -> String {
+pub fn counted(count: u64, noun: &str) -> String {
     format!("{} {noun}{}", Quantity(count), if count == 1 { "" } else { "s" })
 }
 
 /// Joins words as in `a, b and c`.
-pub(crate) fn in_words(words: &[impl Borrow<str>]) -> String {
+pub fn in_words(words: &[impl Borrow<str>]) -> String {
     match words {
         [first @ .., last] if !first.is_empty() => format!("{} and {}", first.join(", "), last.borrow()),
         _ => words.concat(),

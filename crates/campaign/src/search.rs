@@ -5,13 +5,16 @@
 
 use std::sync::Arc;
 
+use serde_json::{Map, Value};
 use sim::sweep::{PointLog, Sweeps};
 use sim::{Action, Case, Expansion, Outcome, Seed, Spec, Time};
 
-use crate::errors::{OperationNews, RequestTimings, ServerError};
+use crate::annex::Annex;
+use crate::errors::ServerError;
 use crate::parts::Parts;
 use crate::points::{SweptPoint, UntestedValues};
 use crate::stored::StoredCase;
+use crate::table::Table;
 use crate::tally::{NoTally, Tally};
 
 /// How the campaigns of a scenario look for failures. The defaults leave the random seeds as they are, and add nothing.
@@ -29,6 +32,11 @@ pub trait Search: Send + Sync {
         Sweeps::Never
     }
 
+    /// Whether it has a [quick round](Scope::Quick) for a scenario.
+    fn has_quick_round(&self, _: &Spec) -> bool {
+        false
+    }
+
     /// Returns the state for one campaign, unless there is nothing to propose.
     fn begin<'a>(&self, _: Start<'a>) -> Option<Box<dyn Planner + 'a>> {
         None
@@ -42,6 +50,11 @@ pub trait Search: Send + Sync {
     /// Returns its share in a report without any run.
     fn tally(&self) -> Box<dyn Tally> {
         Box::new(NoTally)
+    }
+
+    /// Returns the table for the fields that its tally has [added to a report](Tally::to_report). Markdown derives from the JSON alone.
+    fn table(&self, _: &Map<String, Value>) -> Option<Table> {
+        None
     }
 
     /// Returns the independent parts of each run, if runs have any.
@@ -146,10 +159,10 @@ pub struct Survey {
     pub case: Case,
     /// The points that it has passed.
     pub points: Arc<PointLog>,
-    /// The times of its requests.
-    pub rhythms: RequestTimings,
-    /// What the automatic checks have found out.
-    pub operation: OperationNews,
+    /// What its processes have [recorded](crate::RunErrors::recording).
+    pub recording: Annex,
+    /// What its [judges](crate::Verdicts::annex) have found out.
+    pub verdicts: Annex,
 }
 
 /// The moment at which a campaign asks for proposals.
@@ -167,7 +180,7 @@ pub struct Progress {
     /// The finished runs of its first round, and all of them.
     pub first_round: (usize, usize),
     /// Whether its quick round has found nothing to disturb.
-    pub lacks_writes: bool,
+    pub lacks_targets: bool,
 }
 
 /// The search of a scenario that has no other.

@@ -1,12 +1,40 @@
 //! What a search adds to the report of its campaign. The campaign only renders these values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use crate::annex::Annex;
+use crate::fields::Fields;
 use crate::health_check::HealthCheck;
 
 /// The share of a search in one report. The defaults add nothing.
 pub trait Tally: CloneTally + Send + Sync {
+    /// Takes the [verdicts](crate::Verdicts::annex) on the next run.
+    fn add_run(&mut self, _: &Annex) {}
+
+    /// Returns its state for the file of a shard.
+    fn to_shard(&self) -> Fields {
+        Fields::default()
+    }
+
+    /// Takes the [state](Self::to_shard) of a shard.
+    ///
+    /// # Errors
+    /// Fails if the file is damaged.
+    fn add_shard(&mut self, _: &Fields) -> serde_json::Result<()> {
+        Ok(())
+    }
+
+    /// Returns the fields that it adds to its scenario in the JSON report.
+    fn to_report(&self) -> Fields {
+        Fields::default()
+    }
+
+    /// Returns the number of runs with overlapping requests. Judges make them, so the campaign does not see them.
+    fn overlapped_runs(&self) -> u64 {
+        0
+    }
+
     /// Returns what the report says for it.
     fn summary(&self, _: &Totals) -> Summary {
         Summary::default()
@@ -41,6 +69,19 @@ pub struct Totals {
     pub has_failure: bool,
     /// Whether a run has a failure that the scenario does not accept.
     pub has_new_failure: bool,
+    /// Whether a model or a check of the user has judged any data.
+    pub has_data_checker: bool,
+    /// Only a campaign in which the search has [begun](crate::search::Search::begin) has one.
+    pub first_round: Option<FirstRound>,
+}
+
+/// How far the first round of a search has come.
+#[derive(Clone, Copy)]
+pub struct FirstRound {
+    /// Whether it has tried each of its faults.
+    pub is_complete: bool,
+    /// Whether it has found [nothing to disturb](crate::search::Progress::lacks_targets).
+    pub lacks_targets: bool,
 }
 
 /// The occurrences of one fact or label.
@@ -61,6 +102,12 @@ pub struct Summary {
     pub notes: Vec<String>,
     /// What the campaign has failed to test.
     pub gaps: Vec<Gap>,
+    /// What a longer campaign would try.
+    pub untried: Vec<String>,
+    /// A sentence about what no longer campaign would try.
+    pub out_of_reach: Option<String>,
+    /// The [requests](crate::Verdicts::request) that faults have disturbed.
+    pub requests: BTreeSet<String>,
 }
 
 /// Something that the user takes as tested, and that is not.

@@ -342,6 +342,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
     {
         refuse(error, &mut report);
     }
+    report.add_tables(&|_, fields| fault_sweep::tally::route_table(fields));
     if let Err(error) = report.write(typed.value("json"), typed.value("junit"), typed.value("markdown")) {
         refuse(error.into(), &mut report);
     }

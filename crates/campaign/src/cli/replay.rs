@@ -114,7 +114,7 @@ impl Context<'_> {
             color::eprint(&FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line).with_lines(&[]).0);
             return Ok(Exit::of_failure(&failure));
         }
-        errors.operation.pairs.line().into_iter().for_each(|line| eprintln!("  {line}"));
+        errors.verdicts.evidence.iter().for_each(|line| eprintln!("  {line}"));
         let status = status_of(scenario, stored, &outcome);
         let mut passed = with_results(scenario, &saved, &outcome);
         // Further runs would stop at the user's breakpoints. And a case whose plan the user has changed may rightly pass.

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use sim::knobs::SUITE_MS;
 use sim::labels::is_reserved;
 use sim::{Case, Expansion, Outcome, Spec, free_knobs};
 
 use super::search::{PassedCase, Search, Tried, Verdict};
 use super::{CaseStatus, RUSTC, commit, judge};
 use crate::environment::wall::Stopwatch;
-use crate::run::boots::has_suite;
 use crate::run::failure::{fired, reached_labels};
 use crate::run::{Failure, Runs, knobs};
 use crate::stored::StoredCase;
@@ -41,7 +41,7 @@ pub(crate) fn migrate(runs: Runs<'_>, search: &Search<'_>, path: &Path, mut stor
     let spec = runs.scenario.spec();
     let mut changes = knobs::adapt(spec, &mut stored.case);
     changes.extend(remove_unused_knobs(spec, &mut stored.case));
-    if stored.case.knobs.contains_key(sim::knobs::SUITE_MS) == has_suite(spec) {
+    if stored.case.knobs.contains_key(SUITE_MS) == spec.knobs.iter().any(|knob| knob.name == SUITE_MS) {
         stored.command = stored.command.or_else(|| runs.scenario.command());
     }
     let started = Stopwatch::start();
@@ -75,7 +75,7 @@ pub(crate) fn migrate(runs: Runs<'_>, search: &Search<'_>, path: &Path, mut stor
 /// case would otherwise run without its suite and pass.
 fn remove_unused_knobs(spec: &Spec, case: &mut Case) -> Vec<String> {
     let today = spec.expand(case.seed, &Expansion::default()).knobs;
-    let is_needed = |name: &str| name == sim::knobs::SUITE_MS || free_knobs().any(|free| free == name);
+    let is_needed = |name: &str| name == SUITE_MS || free_knobs().any(|free| free == name);
     let unused =
         case.knobs.extract_if(.., |name, _| is_reserved(name) && !today.contains_key(name) && !is_needed(name));
     unused.map(|(name, value)| format!("removed knob `{name}` (was {value})")).collect()

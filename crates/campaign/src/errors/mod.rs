@@ -3,15 +3,6 @@
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
-#[cfg(feature = "cli")]
-mod counts;
-mod doubt;
-mod overlaps;
-mod rhythms;
-mod routes;
-#[cfg(feature = "cli")]
-mod table;
-mod tally;
 #[cfg(test)]
 mod tests;
 mod verdict;
@@ -24,20 +15,9 @@ use serde::{Deserialize, Serialize};
 use sim::{Claim, End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
-#[cfg(feature = "cli")]
-pub(crate) use self::counts::{Counts, Grade};
-pub use self::doubt::Doubt;
-pub use self::overlaps::{PairReport, PairResult, PairTally, PairToOverlap};
-pub use self::rhythms::{DependencyRequest, RequestTimings};
-pub(crate) use self::routes::JudgedWrites;
-#[cfg(feature = "cli")]
-pub(crate) use self::routes::RouteCell;
-pub use self::routes::{OperationNews, Reaction, Route, RouteEntry, RouteTally};
-#[cfg(feature = "cli")]
-pub(crate) use self::table::{RouteRow, RouteTable};
-pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::{BaselineErrors, doubt_spin};
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
+use crate::annex::Annex;
 use crate::figure::Figures;
 use crate::parts::FailedParts;
 
@@ -136,14 +116,23 @@ pub struct RunErrors {
     merged: Vec<ServerError>,
     /// Only a run with a trace has them. The key is the node, its boot, and the number of the connection.
     pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
-    /// The tests of its suite.
-    pub tests: TestTally,
     /// Only a run that one of its [parts](crate::parts) has failed has them.
     pub failed_parts: Option<FailedParts>,
-    /// Only a run of the sweep has any.
-    pub operation: OperationNews,
-    /// Only a run that watches its points has them.
-    pub rhythms: RequestTimings,
+    /// What its judges have found out, besides its incidents.
+    pub verdicts: Verdicts,
+    /// What its processes have recorded for the search of the scenario.
+    pub recording: Annex,
+}
+
+/// What the judges of a run have found out about the whole of it.
+#[derive(Clone, Default, Debug)]
+pub struct Verdicts {
+    /// The name of the request that its only fault has disturbed.
+    pub request: Option<String>,
+    /// A line about the further runs that have cleared its case. A replay prints it.
+    pub evidence: Option<String>,
+    /// The rest, for the search of the scenario and its tally.
+    pub annex: Annex,
 }
 
 /// The constant in the context of a run that receives its errors.

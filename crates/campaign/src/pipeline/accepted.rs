@@ -42,7 +42,7 @@ impl Pipeline<'_> {
     }
 }
 
-/// An edit can shift the timing of one case, so the fresh runs must agree. A new failure may be the old one in a renamed route or test.
+/// An edit can shift the timing of one case, so the fresh runs must agree. A new failure may be the old one under another name.
 fn is_gone(stored: &StoredResult, report: &Report) -> bool {
     let name = stored.path.file_stem().unwrap_or_default().to_string_lossy();
     stored.accepted.as_ref().is_some_and(|accepted| accepted.has_passed)
@@ -59,7 +59,7 @@ fn would_show(report: &Report, name: &str) -> bool {
             report.goals().any(|goal| goal.hits > 0 && goal.sought.to_string() == label)
         }
         (check, subject @ Some(_)) => report.tally.would_show(check, subject),
-        _ if name == HealthCheck::WritesNotJudged.name() => report.incidents.routes.writes().judged > 0,
+        _ if name == HealthCheck::WritesNotJudged.name() => report.tally.would_show(name, None),
         _ => report.seeds >= HEALTH_SEEDS || HealthCheck::of_totals().all(|check| check.name() != name),
     }
 }

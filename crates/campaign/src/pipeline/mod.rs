@@ -282,16 +282,12 @@ impl ScenarioResult<'_> {
     /// Returns the lines that each summary prints for the scenario and its search.
     #[cfg(feature = "cli")]
     pub(crate) fn notes(&self) -> Vec<String> {
-        let incidents = &self.report.incidents;
         self.scenario
             .notes
             .iter()
             .cloned()
             .chain(self.report.summary().notes)
             .chain(self.report.rates_of_parts())
-            .chain(incidents.tests.lines())
-            .chain(incidents.routes.line())
-            .chain(incidents.pairs.line())
             .chain(self.unchecked.iter().filter_map(History::unreproduced))
             .collect()
     }

@@ -19,7 +19,6 @@ use crate::logs::plain;
 use crate::quantity::{Quantity, Span, in_words};
 use crate::report::{Report, Warning};
 use crate::run::Failure;
-use crate::run::boots::has_suite;
 use crate::runner::{Campaign, Control};
 use crate::scenario::{CoverageGoal, Scenario};
 use crate::triage::ALIKE_MAX;
@@ -40,10 +39,7 @@ impl Sweeping {
         match (scenario.search().usage(scenario.spec()), self) {
             (Sweeps::Never, _) | (_, Sweeping::Off) => false,
             (Sweeps::Always, _) | (_, Sweeping::On) | (Sweeps::WithinTime, Sweeping::ByDefault) => true,
-            // Random faults seldom hit the few requests of a test.
-            (Sweeps::WithinTime, Sweeping::IfAsked) => {
-                has_suite(scenario.spec()) || !scenario.incidents_needing_sweep().is_empty()
-            }
+            (Sweeps::WithinTime, Sweeping::IfAsked) => !scenario.incidents_needing_sweep().is_empty(),
             (Sweeps::OnRequest, _) => false,
         }
     }
@@ -207,7 +203,7 @@ fn show(phase: &Phase<'_>, report: &Report) {
         let variants = report.runs() - report.seeds;
         let counts = [
             (variants, "variants"),
-            (report.incidents.pairs.moments(), "overlaps"),
+            (report.tally.overlapped_runs(), "overlaps"),
             (failed, "failed"),
             (known, "known"),
             (report.abandoned_seeds(), "abandoned"),

@@ -3,16 +3,10 @@
 use sim::UNREAD;
 use sim::labels::UNTESTED_SYNCS;
 
-use crate::errors::JudgedWrites;
 use crate::health_check::HealthCheck;
-use crate::promise::judges_data;
-use crate::quantity::counted;
 use crate::report::gaps::SEEDS_MIN;
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Warning};
 use crate::scenario::Scenario;
-
-/// In a short campaign, the first few faults may be beyond judgement by chance.
-const UNJUDGED_MIN: u64 = 16;
 
 impl Warning {
     pub(super) fn all(scenario: &Scenario, report: &Report) -> Vec<Warning> {
@@ -37,7 +31,7 @@ impl Warning {
             let seen = "a service syncs files on a volume that another service reads, and no crash loses a write there";
             all.push(Warning::new(HealthCheck::SyncsNotTested, seen));
         }
-        all.extend(Warning::of_sweep(report));
+        all.extend(of_search);
         let ignored = &report.health_data.ignored;
         let never_used = ignored.never_used(&scenario.spec().triggers).filter(|_| seeds >= HEALTH_SEEDS);
         let ignored = scenario.ignored_settings().chain(ignored.certain()).chain(never_used);
@@ -79,29 +73,6 @@ impl Warning {
             subject: Some(label),
             goal: Some(goal.clone()),
             ..Warning::new(check, report.describe(goal))
-        }
-    }
-
-    /// Tells whether the sweep's faults were in vain. A model or a `check` judges them in place of the automatic checks and the tests.
-    fn of_sweep(report: &Report) -> Option<Warning> {
-        if report.swept.as_ref()?.lacks_writes {
-            return Some(Warning::new(HealthCheck::NoWriteSeen, "the quick round has found no write to disturb"));
-        }
-        let JudgedWrites { judged, pending, not_judged } = report.incidents.routes.writes();
-        let has_checker = report.properties.iter().any(|(name, times)| *times > 0 && judges_data(name));
-        let least = if report.swept.as_ref()?.has_finished_first_round() { 1 } else { UNJUDGED_MIN };
-        match report.incidents.tests.all_in_vain() {
-            _ if has_checker || judged + pending > 0 => None,
-            _ if not_judged >= least => {
-                let disturbed = counted(not_judged, "writing request");
-                let seen = format!("Squall could judge no write, although it has disturbed {disturbed}");
-                Some(Warning::new(HealthCheck::WritesNotJudged, seen))
-            }
-            tests => tests.filter(|count| *count >= least).map(|count| {
-                let times = counted(count, "time");
-                let seen = format!("faults have reached a test {times}, and it was flaky or undecided each time");
-                Warning::new(HealthCheck::TestsNotJudged, seen)
-            }),
         }
     }
 }

@@ -67,10 +67,10 @@ impl Report {
             delays: self.total(DELAYS_LABEL),
             operations: self.answered(),
             targeted_runs,
-            overlapped_runs: self.incidents.pairs.moments(),
+            overlapped_runs: self.tally.overlapped_runs(),
             dense_runs: self.dense.variants,
-            untried: self.incidents.pairs.untried().into_iter().chain(of_sweep).chain(self.untried_kinds()).collect(),
-            races_untested: self.incidents.pairs.untested(),
+            untried: summary.untried.into_iter().chain(of_sweep).chain(self.untried_kinds()).collect(),
+            races_untested: summary.out_of_reach,
             lacks_sweep: false,
             rules_out_one_in: self.clean_seeds() / RULE_OF_THREE,
         }

@@ -6,7 +6,8 @@ use std::mem;
 use serde::{Deserialize, Serialize};
 use sim::{Case, ItemOutcome, Outcome, Seed, Time, is_disturbance};
 
-use crate::errors::{BaselineErrors, PairTally, RouteTally, RunErrors, ServerError, TestTally, first_fault};
+use crate::errors::{BaselineErrors, RunErrors, ServerError, first_fault};
+use crate::fields::Fields;
 use crate::scenario::Scenario;
 use crate::stored::{RealFiles, StoredCase};
 
@@ -23,13 +24,9 @@ pub(crate) struct Incidents {
     /// The names of the stored cases that have accepted one.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) accepted: BTreeSet<String>,
-    /// The tests of the suite, with those that were no incident.
-    #[serde(default, skip_serializing_if = "TestTally::is_empty")]
-    pub(crate) tests: TestTally,
-    #[serde(default, skip_serializing_if = "RouteTally::is_empty")]
-    pub(crate) routes: RouteTally,
-    #[serde(default, skip_serializing_if = "PairTally::is_empty")]
-    pub(crate) pairs: PairTally,
+    /// The file of a shard has the [state of its tally](crate::tally::Tally::to_shard) at this place.
+    #[serde(flatten)]
+    pub(super) tally: Fields,
     /// If they are those of one run that has passed without faults, that run can be the control of its variants.
     #[serde(skip)]
     pub(crate) control: Option<Control>,
@@ -66,10 +63,8 @@ impl Incidents {
         let is_control = is_calm && outcome.violation().is_none();
         let (until, is_brief) = (case.plan.heal.at_ns, case.mode.is_brief);
         let control = is_control.then(|| Control { seed: case.seed, until, is_brief, usual: errors.to_usual() });
-        let (tests, routes, pairs) =
-            (errors.tests.clone(), errors.operation.routes.clone(), errors.operation.pairs.clone());
         if errors.all().iter().all(|error| error.incident.is_none()) {
-            return Incidents { tests, routes, pairs, control, ..Incidents::default() };
+            return Incidents { control, ..Incidents::default() };
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
@@ -99,7 +94,7 @@ impl Incidents {
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
         let accepted =
             errors.all().iter().filter_map(|error| scenario.case_accepting(error.key, &error.aliases)).collect();
-        Incidents { seen, usual: BaselineErrors::of(usual), accepted, tests, routes, pairs, control }
+        Incidents { seen, usual: BaselineErrors::of(usual), accepted, tally: Fields::default(), control }
     }
 
     /// Returns those of some incidents that need a fault.
@@ -112,9 +107,6 @@ impl Incidents {
     pub(crate) fn merge(&mut self, other: Incidents) {
         self.usual.merge(&other.usual);
         self.accepted.extend(other.accepted);
-        self.tests.merge(other.tests);
-        self.routes.merge(other.routes);
-        self.pairs.merge(other.pairs);
         let all = mem::take(&mut self.seen).into_iter().chain(other.seen);
         for new in all.filter_map(|seen| seen.beyond(&self.usual)) {
             match self.seen.iter_mut().find(|known| known.error.key == new.error.key) {

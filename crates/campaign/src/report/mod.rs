@@ -41,6 +41,7 @@ pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
 pub use self::warning::Warning;
+use crate::annex::Annex;
 use crate::health_check::HealthCheck;
 use crate::run::Failure;
 use crate::scenario::Scenario;
@@ -203,6 +204,8 @@ pub(crate) struct Run {
     /// The other parts of the run that have failed.
     pub(crate) further: Vec<Failure>,
     pub(crate) incidents: Incidents,
+    /// What it adds to the tally.
+    pub(crate) verdicts: Annex,
     /// What it tells a search, and the proposal that it has run.
     pub(crate) survey: Option<Survey>,
     pub(crate) proposal: Option<Proposal>,
@@ -327,8 +330,9 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, is_fresh, kinds, outcome, failure, further, incidents, .. } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, further, incidents, verdicts, .. } = run;
         self.incidents.merge(incidents);
+        self.tally.add_run(&verdicts);
         self.seeds += 1;
         self.events += outcome.events;
         self.virtual_time += outcome.time.as_duration();
@@ -385,10 +389,11 @@ impl Report {
     /// Adds the next variant of a sweep. It is no sample of the scenario's seeds, so it enters none of their figures.
     pub(crate) fn take_variant(
         &mut self,
-        Run { index, seed, outcome, failure, incidents, .. }: Run,
+        Run { index, seed, outcome, failure, incidents, verdicts, .. }: Run,
         variant: &Proposal,
     ) {
         self.incidents.merge(incidents);
+        self.tally.add_run(&verdicts);
         // A pair counts its own runs.
         if variant.case.mode.overlap.is_none() {
             self.swept.get_or_insert_default().take(&variant.case, &outcome, failure.as_ref());

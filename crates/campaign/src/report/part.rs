@@ -88,6 +88,8 @@ impl Report {
         });
         let unrecoverable =
             |Unrecoverable { runs, seed, index, reason }| Undecided { runs, seed, index, reason: reason.into() };
+        let mut incidents = self.incidents.clone();
+        incidents.tally = self.tally.to_shard();
         ShardReport {
             seeds: self.seeds,
             digest: Hex(self.digest.as_u64()),
@@ -108,7 +110,7 @@ impl Report {
             behaviours: self.behaviours.clone(),
             figures: self.figures.clone(),
             swept: self.swept.clone(),
-            incidents: self.incidents.clone(),
+            incidents,
             samples: self.first_passed.iter().take(1).cloned().chain(failures).collect(),
         }
     }
@@ -130,6 +132,9 @@ impl Report {
         self.behaviours.merge(&part.behaviours);
         self.figures.merge(&part.figures);
         self.incidents.merge(part.incidents.clone());
+        if let Err(error) = self.tally.add_shard(&part.incidents.tally) {
+            self.divergences.push(format!("a shard has totals that this program cannot read: {error}"));
+        }
         match (&mut self.swept, &part.swept) {
             (Some(own), Some(other)) => own.merge(other),
             (own, other) => *own = own.take().or_else(|| other.clone()),

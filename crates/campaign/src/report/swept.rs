@@ -28,9 +28,9 @@ pub(crate) struct Swept {
     pub(crate) points: Vec<SweptPoint>,
     #[serde(default, skip_serializing_if = "UntestedValues::is_empty")]
     pub(crate) untested: UntestedValues,
-    /// Whether the quick round has found no write.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) lacks_writes: bool,
+    /// Whether the quick round has found nothing to disturb.
+    #[serde(rename = "lacks_writes", default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) lacks_targets: bool,
     /// The variants of a suite's first round that have run, and their whole number.
     #[serde(skip)]
     pub(crate) first_round_progress: (usize, usize),
@@ -90,7 +90,7 @@ impl Swept {
     /// Adds the sweep of a shard.
     pub(super) fn merge(&mut self, other: &Swept) {
         self.untested.intersect(&other.untested);
-        self.lacks_writes |= other.lacks_writes;
+        self.lacks_targets |= other.lacks_targets;
         self.variants += other.variants;
         self.failed += other.failed;
         self.known += other.known;

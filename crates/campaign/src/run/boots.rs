@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use sim::knobs::SUITE_MS;
 use sim::{Case, Seed, Spec};
 
 use crate::environment::Base;
@@ -40,11 +39,6 @@ pub fn is_recorded(index: u64, latest: u64) -> bool {
 /// Returns the generation of the seed at an index. Two of them make a round of seeds with one boot.
 pub(crate) fn generation(index: u64) -> u64 {
     (4 * u128::from(index) + 1).isqrt() as u64
-}
-
-/// Whether a project's own tests are the workload.
-pub fn has_suite(spec: &Spec) -> bool {
-    spec.knobs.iter().any(|knob| knob.name == SUITE_MS)
 }
 
 /// The snapshots of a campaign.

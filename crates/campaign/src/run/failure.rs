@@ -134,7 +134,7 @@ impl Failure {
 
     /// Adds the exit or the incident behind it, and the disturbed request, from the errors of its run.
     pub(crate) fn with_exit(mut self, errors: &RunErrors) -> Failure {
-        self.stored.request = errors.operation.routes.route().map(|it| it.route.clone()).or(self.stored.request);
+        self.stored.request = errors.verdicts.request.clone().or(self.stored.request);
         // Its sentence quotes a log line, which may have a secret of this seed.
         let exit = errors.exit_behind(&self.finding).filter(|_| crate::secrets::knows_all());
         let incident = self.stored.case.learned.incident.and_then(|key| errors.awaited(key));

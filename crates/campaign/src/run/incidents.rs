@@ -68,8 +68,8 @@ impl Runs<'_> {
         let Some(error) = due.iter().find(|error| usual.news(error) == Some(error)) else { return Ok(passed) };
         case.learned.incident = Some(error.key);
         let (mut failed, mut until_incident) = self.run_watched(&case, RunOptions::default(), None, &|_| {})?;
-        // Only the whole run has judged the routes and the tests.
-        (until_incident.operation, until_incident.tests) = (errors.operation.clone(), errors.tests.clone());
+        // The judges have seen only the whole run.
+        until_incident.verdicts = errors.verdicts.clone();
         // The stored case gets what both runs have learned, so each further run of it ends at the incident by itself.
         failed.learned.extend(&outcome.learned);
         failed.learned.incident = Some(error.key);

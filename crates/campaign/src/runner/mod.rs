@@ -249,12 +249,25 @@ impl Campaign {
         let failure = Failure::of(runs.scenario, &stored, &outcome).map(|it| it.with_exit(&errors));
         let further =
             errors.failed_parts.iter().flat_map(|it| Failure::further(runs.scenario, &stored, &outcome, it)).collect();
+        let verdicts = errors.verdicts.annex;
         let survey = log.map(|points| Survey {
             case: stored.case,
             points,
-            rhythms: errors.rhythms,
-            operation: errors.operation,
+            recording: errors.recording,
+            verdicts: verdicts.clone(),
         });
-        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, further, incidents, survey, proposal: None })
+        Ok(Run {
+            index,
+            seed,
+            is_fresh: false,
+            kinds,
+            outcome,
+            failure,
+            further,
+            incidents,
+            verdicts,
+            survey,
+            proposal: None,
+        })
     }
 }

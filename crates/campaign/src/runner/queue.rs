@@ -176,7 +176,7 @@ impl<'a> Queue<'a> {
                 self.plan_variants();
             }
             if let Some((swept, planner)) = self.report.swept.as_mut().zip(self.planner.as_ref()) {
-                Progress { first_round: swept.first_round_progress, lacks_writes: swept.lacks_writes } =
+                Progress { first_round: swept.first_round_progress, lacks_targets: swept.lacks_targets } =
                     planner.progress();
             }
             self.folded =

@@ -3,9 +3,11 @@
 //! A case that [awaits a request](sim::Mode::awaited_request) counts as recovered only once that request has come again. If it never does, a control run
 //! without the faults decides between an incident and nothing.
 
+use std::mem;
 use std::sync::Arc;
 
-use campaign::{ErrorLog, IncidentKind, JudgedRun, RequestTimings, Reruns, Scenario, judged_by, without_faults};
+use campaign::{ErrorLog, IncidentKind, JudgedRun, Reruns, Scenario, judged_by, without_faults};
+use fault_sweep::RequestTimings;
 use programs::host::periodic::ControlRunSettings;
 use sim::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
@@ -34,7 +36,9 @@ impl PeriodicRequestJudge {
         let Some(id) = case.mode.awaited_request else { return run(&|_| {}) };
         let log = reruns.constant::<ErrorLog>().unwrap_or_default();
         let mut outcome = run(&|context| context.insert(Arc::clone(&log)))?;
-        let Some(mut violation) = outcome.violation().filter(|_| log.lock().rhythms.has_waited_in_vain).cloned() else {
+        let Some(mut violation) =
+            outcome.violation().filter(|_| RequestTimings::of(&mut log.lock()).has_waited_in_vain).cloned()
+        else {
             return Ok(outcome);
         };
         outcome.end = End::Passed;
@@ -43,8 +47,9 @@ impl PeriodicRequestJudge {
         }
         let control = self.control(&case.clone().with_learned(&outcome), reruns)?;
         let mut errors = log.lock();
-        (errors.rhythms.end, errors.rhythms.control) = (outcome.time, Some(Arc::clone(&control)));
-        let Some(words) = errors.rhythms.stopped(id, &control) else { return Ok(outcome) };
+        let rhythms = RequestTimings::of(&mut errors);
+        (rhythms.end, rhythms.control) = (outcome.time, Some(Arc::clone(&control)));
+        let Some(words) = rhythms.stopped(id, &control) else { return Ok(outcome) };
 
         let (node, kind) = (id.node(), IncidentKind::Periodic);
         let group = self.application.layout.group_of(node);
@@ -70,7 +75,7 @@ impl PeriodicRequestJudge {
         self.controls.get_or_find(&control, || {
             let run = ControlRun::new(&control).with(Arc::new(ControlRunSettings));
             let (outcome, log) = run.record::<ErrorLog>(reruns)?;
-            let mut rhythms = log.take().rhythms;
+            let mut rhythms = mem::take(RequestTimings::of(&mut log.take()));
             rhythms.end = outcome.time;
             Ok(Arc::new(rhythms))
         })

@@ -19,6 +19,8 @@
 //! | `quick` | the short round of `--quick` |
 //! | `focus` | the round that looks for the failure of one stored case |
 //! | `variant` | one run of the sweep, and what it tells |
+//! | `tally` | the verdicts on routes, pairs of requests and tests, and their place in a report |
+//! | `timings` | the times of the requests of one run |
 //! | `settings` | the values of small knobs, each of which gets a first round |
 //! | `budget` | the rule that divides the work |
 //! | `keys` | the defence against random text and random bytes |
@@ -36,12 +38,13 @@ mod search;
 mod settings;
 mod suite;
 mod suspicions;
+pub mod tally;
+mod timings;
 mod variant;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use campaign::boots::has_suite;
 use campaign::{IncidentKind, ServerError, SweptPoint, UntestedValues, boots};
 use sim::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
 use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix};
@@ -54,8 +57,9 @@ use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
 pub use self::search::SweepSearch;
 use self::suspicions::Suspicions;
+pub use self::timings::{DependencyRequest, RequestTimings};
 pub use self::variant::calm_case;
-use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
+use self::variant::{PlannedInjection, TargetedFault, VariantKind, has_suite, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.

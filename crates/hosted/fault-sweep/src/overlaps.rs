@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use sim::content_hash;
 
 use super::variant::{Variant, VariantKind};
-use campaign::{OperationNews, PairToOverlap};
+use crate::tally::{OperationNews, PairToOverlap};
 
 /// The most pairs in a batch without faults.
 const PAIRS_AT_ONCE: usize = 16;

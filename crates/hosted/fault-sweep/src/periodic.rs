@@ -8,7 +8,7 @@ use std::time::Duration;
 use sim::{Hex, RequestId, Spec, Time};
 
 use super::variant::{RunObservations, TargetedFault, Variant, VariantKind};
-use campaign::RequestTimings;
+use crate::timings::RequestTimings;
 
 /// A request is overdue after twice its longest gap, and this time.
 const MARGIN: Duration = Duration::from_secs(1);

@@ -3,11 +3,15 @@
 use std::collections::BTreeMap;
 
 use campaign::search::{After, Observation, Planner, Progress, Proposal, RepeatedFault, Scope, Search, Start};
+use campaign::table::Table;
+use campaign::tally::Tally;
 use campaign::{StoredCase, SweptPoint, UntestedValues};
+use serde_json::{Map, Value};
 use sim::sweep::Sweeps;
 use sim::{Expansion, Seed, Spec};
 
-use super::{Focus, RunObservations, Sweep, Variant};
+use super::{Focus, RunObservations, Sweep, Variant, has_suite};
+use crate::tally::{SweepTally, route_table};
 
 /// The search of a scenario with hosted programs.
 #[derive(Default)]
@@ -26,7 +30,15 @@ struct SweepPlanner<'a> {
 
 impl Search for SweepSearch {
     fn usage(&self, spec: &Spec) -> Sweeps {
-        Sweeps::of(spec)
+        match Sweeps::of(spec) {
+            // Random faults seldom hit the few requests of a test.
+            Sweeps::WithinTime if has_suite(spec) => Sweeps::Always,
+            usage => usage,
+        }
+    }
+
+    fn has_quick_round(&self, spec: &Spec) -> bool {
+        has_suite(spec)
     }
 
     fn begin<'a>(&self, Start { spec, expansion, shard, previous, scope }: Start<'a>) -> Option<Box<dyn Planner + 'a>> {
@@ -41,6 +53,14 @@ impl Search for SweepSearch {
 
     fn fault_of(&self, spec: &Spec, stored: &StoredCase) -> Option<RepeatedFault> {
         Focus::of(spec, stored).map(|focus| RepeatedFault { action: focus.action, is_of_first_round: focus.is_brief })
+    }
+
+    fn tally(&self) -> Box<dyn Tally> {
+        Box::<SweepTally>::default()
+    }
+
+    fn table(&self, fields: &Map<String, Value>) -> Option<Table> {
+        route_table(fields)
     }
 }
 
@@ -69,7 +89,7 @@ impl Planner for SweepPlanner<'_> {
     }
 
     fn progress(&self) -> Progress {
-        Progress { first_round: self.sweep.first_round_progress(), lacks_writes: self.sweep.lacks_writes }
+        Progress { first_round: self.sweep.first_round_progress(), lacks_targets: self.sweep.lacks_writes }
     }
 
     fn tried(&self) -> (Vec<SweptPoint>, UntestedValues) {

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::variant::{TargetedFault, Variant, VariantKind};
-use campaign::{OperationNews, Route};
+use crate::tally::{OperationNews, Route};
 use sim::Examination;
 
 /// Each request to a dependency asks for a search for leaks, and few have one. There is one such search for this many variants, and this

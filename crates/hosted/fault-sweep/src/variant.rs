@@ -1,6 +1,7 @@
 //! A run of the sweep, and what a run tells the sweep.
 
 use std::collections::BTreeMap;
+use std::mem;
 use std::sync::Arc;
 
 use campaign::search::{Proposal, Survey};
@@ -10,7 +11,9 @@ use sim::{CHOICE_PREFIX, Case, Expansion, Hex, Outcome, PlanStyle, RequestId, Se
 
 use super::budget::{AccountKey, CostEstimate};
 use super::settings;
-use campaign::{OperationNews, RequestTimings, without_faults};
+use crate::tally::{OperationNews, RunVerdicts};
+use crate::timings::RequestTimings;
+use campaign::without_faults;
 
 /// The usual length of a variant after its point.
 const TAIL_MS: u64 = 6_000;
@@ -98,9 +101,10 @@ pub(crate) struct RunObservations {
 
 impl RunObservations {
     pub(crate) fn new(
-        Survey { case, points: log, mut rhythms, operation }: Survey,
+        Survey { case, points: log, mut recording, verdicts }: Survey,
         outcome: &Outcome,
     ) -> RunObservations {
+        let mut rhythms: RequestTimings = mem::take(recording.edit());
         rhythms.end = outcome.time;
         let tested = outcome.faults.values().any(|count| count.fired > 0).then(|| case.knobs.clone());
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin);
@@ -114,9 +118,14 @@ impl RunObservations {
             base: outcome.violation().is_none().then(base),
             points: log.take(),
             rhythms,
-            operation,
+            operation: verdicts.get::<RunVerdicts>().map(|it| it.operation.clone()).unwrap_or_default(),
         }
     }
+}
+
+/// Whether a project's own tests are the workload.
+pub(super) fn has_suite(spec: &Spec) -> bool {
+    spec.knobs.iter().any(|knob| knob.name == SUITE_MS)
 }
 
 /// Returns the case of the calm run before a seed. Both have the same boot seed, so they can share a warm-up.
@@ -124,7 +133,7 @@ impl RunObservations {
 /// A suite's calm run is also its first pass without faults, which each replay repeats. So it has a fixed seed, and none of the optional
 /// choices of Linux: a suite that fails by one of these is no mistake in the scenario file.
 pub fn calm_case(spec: &Spec, expansion: &Expansion, first: Seed) -> Option<Case> {
-    let is_fixed = spec.knobs.iter().any(|knob| knob.name == SUITE_MS);
+    let is_fixed = has_suite(spec);
     let first = if is_fixed { Hex(1) } else { first };
     let expand = |number| spec.expand(spec.share_boot(Hex(mix(first.0, number)), first), expansion);
     let is_warm = |case: &Case| matches!(case.settings.style, Some(PlanStyle::Long | PlanStyle::Storm));

@@ -15,7 +15,6 @@ use super::super::results::text::{self, printable};
 use super::{Fuzzed, table};
 use crate::cli::Error;
 use crate::environment::unless_interrupted;
-use crate::errors::{Counts, Grade, RouteRow, RouteTable};
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
 use crate::pipeline::incidents::Incident;
@@ -24,6 +23,7 @@ use crate::rows::{Row, Rows, Tone};
 use crate::scenario::Scenario;
 use crate::secrets::masked;
 use crate::stored::StoredCase;
+use crate::table::{Cell, Grade, TableRow};
 use crate::view;
 
 const PAGE: &str = include_str!("../../../viewer/report.html");
@@ -53,7 +53,7 @@ impl Fuzzed<'_> {
                     content += &card("doubt", &lines(&format!("{more} less serious incidents are not listed")));
                 }
                 content.extend(result.fixed.iter().map(fixed));
-                content += &(routes(result) + &self.details(result));
+                content += &(table_of_search(result) + &self.details(result));
             }
             write(&directory.join(file_name(scenario.name())), &page(&title, &content))?;
         }
@@ -150,37 +150,31 @@ fn verdict(rows: &Rows, title: &str) -> String {
     )
 }
 
-/// The routes with a finding come first, and then those with something that was not judged.
-fn routes(result: &ScenarioResult<'_>) -> String {
-    let (routes, pairs) = (&result.report.incidents.routes, &result.report.incidents.pairs);
-    let mut table = RouteTable::new(&routes.cells(), &Vec::from(pairs.clone()));
-    if table.rows.is_empty() {
-        return String::new();
-    }
-    table.rows.sort_by_key(RouteRow::grade);
+/// The rows with a finding come first, and then those with something that was not judged.
+fn table_of_search(ScenarioResult { scenario, report, .. }: &ScenarioResult<'_>) -> String {
+    let fields = report.tally.to_report().read().expect("any fields fit into a map");
+    let Some(mut table) = scenario.search().table(&fields) else { return String::new() };
+    table.rows.sort_by_key(TableRow::grade);
     let class = |grade| match grade {
         Grade::Bad => "bad",
         Grade::NotJudged => "doubt",
         Grade::Good => "good",
     };
-    let cell = |Counts(counts): &Counts| {
+    let cell = |Cell(counts): &Cell| {
         let counts =
             counts.iter().map(|(grade, text)| format!("<span class=\"{}\">{}</span>", class(*grade), escaped(text)));
         format!("<td>{}</td>", Vec::from_iter(counts).join(" "))
     };
-    let row = |row: &RouteRow| {
-        let ([service, route], cells) = (row.names.each_ref().map(|it| escaped(it)), row.cells.iter().map(cell));
-        format!(
-            "<tr class=\"{}\"><td>{service}</td><td>{route}</td>{}</tr>\n",
-            class(row.grade()),
-            String::from_iter(cells)
-        )
+    let row = |row: &TableRow| {
+        let cells =
+            row.names.iter().map(|name| format!("<td>{}</td>", escaped(name))).chain(row.cells.iter().map(cell));
+        format!("<tr class=\"{}\">{}</tr>\n", class(row.grade()), String::from_iter(cells))
     };
     let headings = String::from_iter(table.headings.iter().map(|it| format!("<th>{}</th>", escaped(it))));
-    let totals =
-        routes.line().into_iter().chain(pairs.line()).map(|it| format!("<p class=\"soft\">{}</p>\n", escaped(&it)));
+    let totals = table.totals.iter().map(|it| format!("<p class=\"soft\">{}</p>\n", escaped(it)));
     format!(
-        "<h2>Routes under faults and overlaps</h2>\n<table>\n<tr>{headings}</tr>\n{}</table>\n{}",
+        "<h2>{}</h2>\n<table>\n<tr>{headings}</tr>\n{}</table>\n{}",
+        table.title,
         String::from_iter(table.rows.iter().map(row)),
         String::from_iter(totals)
     )

@@ -16,7 +16,8 @@ use super::terminal::message;
 use crate::cli::Error;
 use crate::code_coverage::CodeCoverage;
 use crate::environment::{date, outputs};
-use crate::errors::{IncidentKind, PairReport, RouteCell};
+use crate::errors::IncidentKind;
+use crate::fields::Fields;
 use crate::inert::inert_json;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
@@ -116,10 +117,8 @@ struct ScenarioDocument<'a> {
     incidents: Vec<IncidentDocument<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     more_incidents: Option<usize>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    routes: Vec<RouteCell>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    overlaps: Vec<PairReport>,
+    #[serde(flatten)]
+    of_search: Fields,
     /// Absent without such runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     beyond_help: Option<StuckDocument>,
@@ -346,7 +345,10 @@ impl Fuzzed<'_> {
             outputs::write(path, &text).map_err(|error| Error::io(path, error).of("--json"))?;
         }
         if junit.is_some() || markdown.is_some() {
-            self.results(exit)?.write(None, junit.as_deref(), markdown.as_deref())?;
+            let mut results = self.results(exit)?;
+            results
+                .add_tables(&|name, fields| self.selected.iter().find(|it| it.name() == name)?.search().table(fields));
+            results.write(None, junit.as_deref(), markdown.as_deref())?;
         }
         Ok(())
     }
@@ -603,8 +605,7 @@ fn scenario<'a>(
         failures: Group::entries(failures.iter().collect()).iter().map(|it| group_document(it, failures)).collect(),
         incidents: Vec::new(),
         more_incidents: None,
-        routes: report.incidents.routes.cells(),
-        overlaps: report.incidents.pairs.clone().into(),
+        of_search: report.tally.to_report(),
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {
             seeds: stuck.runs,
             seed: stuck.seed.to_string(),

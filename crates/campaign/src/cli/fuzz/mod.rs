@@ -31,7 +31,6 @@ use crate::code_coverage::CodeCoverage;
 use crate::environment::{Base, date};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{Findings, Pipeline, Rules, Seeds, Sweeping, Unfit};
-use crate::run::boots::has_suite;
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::{Campaign, Shard};
 use crate::scenario::Scenario;
@@ -84,7 +83,7 @@ impl Context<'_> {
             let (scenario, program) = (scenario.name().to_owned(), Some(self.program.name.to_owned()));
             return Err(Unfit::NeedsTwin { scenario, program }.into());
         }
-        if definition.quick && !selected.iter().all(|scenario| has_suite(scenario.spec())) {
+        if definition.quick && !selected.iter().all(|scenario| scenario.search().has_quick_round(scenario.spec())) {
             return Err(Error::expected(
                 "--quick",
                 "a suite: the key `suite`, or --suite with a HAR file or your tests",

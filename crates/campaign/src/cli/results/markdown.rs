@@ -1,4 +1,4 @@
-//! The results as Markdown: a table, the failures with the new ones first, the incidents, the gaps, the warnings, the worth of the silence, and the routes.
+//! The results as Markdown: a table, the failures with the new ones first, the incidents, the gaps, the warnings, the worth of the silence, and the tables of searches.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::text::{LINE_MAX, line, printable};
 use super::{Problem, Results, Simulation};
-use crate::errors::RouteTable;
+use crate::table::Table;
 
 /// The limit for all but the last lines. GitHub drops a summary of more than 1 MiB, and a workflow may add to this one.
 const SIZE_MAX: usize = 1_000_000;
@@ -66,7 +66,7 @@ impl Results {
         let silence: Vec<String> = simulations.iter().flat_map(silence).collect();
         parts.extend((!silence.is_empty()).then(|| "\n**Further seeds**\n\n".to_owned()));
         parts.extend(silence);
-        parts.extend(simulations.iter().filter(|it| !it.routes.is_empty() || !it.overlaps.is_empty()).flat_map(routes));
+        parts.extend(simulations.iter().filter_map(|it| Some(table(it.name, it.table?))).flatten());
         parts
     }
 
@@ -80,11 +80,11 @@ impl Results {
     }
 }
 
-fn routes(simulation: &Simulation<'_>) -> Vec<String> {
-    let table = RouteTable::new(simulation.routes, simulation.overlaps).texts();
+fn table(scenario: &str, table: &Table) -> Vec<String> {
+    let (title, table) = (table.title, table.texts());
     let row = |cells: &Vec<String>| format!("| {} |\n", Vec::from_iter(cells.iter().map(|it| plain(it))).join(" | "));
-    let (name, rule) = (code(simulation.name), "|---".repeat(table[0].len()));
-    let heading = format!("\n**Routes under faults and overlaps** in {name}\n\n{}{rule}|\n", row(&table[0]));
+    let (name, rule) = (code(scenario), "|---".repeat(table[0].len()));
+    let heading = format!("\n**{title}** in {name}\n\n{}{rule}|\n", row(&table[0]));
     [heading].into_iter().chain(table[1..].iter().map(row)).collect()
 }
 

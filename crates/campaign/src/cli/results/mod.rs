@@ -18,12 +18,12 @@ use self::findings::Incident;
 use super::Exit;
 use crate::environment::file::FileError;
 use crate::environment::outputs;
-use crate::errors::{PairReport, RouteCell};
 use crate::health_check::HealthCheck;
 use crate::inert::{inert_json, without_commands};
 use crate::quantity::counted;
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
+use crate::table::Table;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
 #[derive(Serialize, Deserialize, Default)]
@@ -43,6 +43,8 @@ pub struct Results {
     /// The stored cases that should pass.
     pub stored_cases: Vec<StoredResult>,
 }
+
+type TableOf<'a> = dyn Fn(&str, &Map<String, Value>) -> Option<Table> + 'a;
 
 /// Another reason than a failure for an exit code, such as a stale case.
 #[derive(Serialize, Deserialize)]
@@ -74,10 +76,8 @@ struct Scenario {
     failures: Vec<Failure>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     incidents: Vec<Incident>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    routes: Vec<RouteCell>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    overlaps: Vec<PairReport>,
+    #[serde(skip)]
+    table: Option<Table>,
     #[serde(default)]
     fixed: Vec<Fixed>,
     #[serde(default)]
@@ -180,8 +180,7 @@ struct Simulation<'a> {
     failures: Vec<&'a Failure>,
     problems: Vec<&'a Problem>,
     incidents: &'a [Incident],
-    routes: &'a [RouteCell],
-    overlaps: &'a [PairReport],
+    table: Option<&'a Table>,
     fixed: &'a [Fixed],
     silence: &'a [String],
     /// One line for each warning.
@@ -252,6 +251,11 @@ impl Results {
         self.heading.insert(name.to_owned(), value);
     }
 
+    /// Gives each scenario the [table of its search](crate::search::Search::table), from its name and its fields.
+    pub fn add_tables(&mut self, table: &TableOf<'_>) {
+        self.scenarios.iter_mut().for_each(|scenario| scenario.table = table(&scenario.name, &scenario.rest));
+    }
+
     /// Whether a scenario has results.
     pub fn has(&self, scenario: &str) -> bool {
         self.scenarios.iter().any(|it| it.name == scenario)
@@ -285,8 +289,7 @@ impl Results {
                 failures,
                 problems: Vec::new(),
                 incidents: &scenario.incidents,
-                routes: &scenario.routes,
-                overlaps: &scenario.overlaps,
+                table: scenario.table.as_ref(),
                 fixed,
                 // Seeds that tested nothing give no bound on the rate of failures.
                 silence: if is_untested { &[] } else { &silence.lines },

@@ -226,7 +226,7 @@ impl<'a> Searcher<'a> {
         let PassedCase { runs, stored, .. } = self.case;
         let report = self.report_of(new_runs);
         // An edit may have renamed the request. The round has then tried all requests.
-        self.sought.request.take_if(|route| !report.incidents.routes.has(route));
+        self.sought.request.take_if(|request| !report.summary().requests.contains(*request));
         let faults = new_runs.faults(self.sought.request);
         let failures = report.failures.iter().map(|failed| &failed.failure);
         let of_failures = failures.filter(|it| self.sought.may_become(it)).map(|it| (*it.stored).clone());

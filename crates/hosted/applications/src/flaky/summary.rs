@@ -28,7 +28,7 @@ pub(super) fn count_tests(
 impl Tally for FlakyTally {
     fn summary(&self, totals: &Totals) -> Summary {
         let held = totals.counts.contains_key(DELAYS_LABEL).then(|| "no test was flaky".to_owned());
-        Summary { held, notes: self.notes(totals), gaps: self.gaps(totals) }
+        Summary { held, notes: self.notes(totals), gaps: self.gaps(totals), ..Summary::default() }
     }
 
     fn possible_gaps(&self) -> Vec<Gap> {

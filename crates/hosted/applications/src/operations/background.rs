@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::Doubt;
 use databases::compare::{Difference, DifferenceKind, Noise};
+use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::Transcript;
 use sim::{Case, Time};

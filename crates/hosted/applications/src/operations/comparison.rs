@@ -1,8 +1,8 @@
 //! How the data of a disturbed run differ from those of a reference run, apart from what varies anyway.
 
-use campaign::Doubt;
 use databases::compare::DifferenceKind::{Missing, Repeated, Similar, Unusual};
 use databases::compare::{Difference, Evidence, Noise};
+use fault_sweep::tally::Doubt;
 use programs::host::transcript::Call;
 
 use super::operation::Damage;

@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use campaign::{Doubt, OperationNews, Reaction, Route, RouteEntry, without_faults};
+use campaign::without_faults;
+use fault_sweep::tally::{Doubt, OperationNews, Reaction, Route, RouteEntry};
 use programs::host::transcript::{Call, Protocol, Transcript};
 use sim::{
     Action, Case, DependencyFault, Examination, Fault, ItemOutcome, Outcome, Spec, Time, TransactionFault,

@@ -1,6 +1,7 @@
 //! Decides what a fault has done to its operation. A further run without a result proves nothing, so the operation is then not judged.
 
-use campaign::{Doubt, Memo, Reaction};
+use campaign::Memo;
+use fault_sweep::tally::{Doubt, Reaction};
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::Transcript;
 use sim::Examination;

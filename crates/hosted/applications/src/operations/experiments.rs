@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{Doubt, Memo, Reruns, without_faults};
+use campaign::{Memo, Reruns, without_faults};
 use decoders::Session;
+use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::{SharedTranscript, Store, Transcript};
 use sim::knobs::SUITE_MS;

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use campaign::figure::Figures;
-use campaign::{IncidentKind, Reaction, ServerError};
+use campaign::{IncidentKind, ServerError};
 use databases::compare::Difference;
+use fault_sweep::tally::Reaction;
 use programs::host::transcript::{Call, Protocol, Transcript};
 use sim::{Time, content_hash};
 

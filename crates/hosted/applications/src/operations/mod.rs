@@ -46,10 +46,8 @@ mod writes;
 
 use std::sync::Arc;
 
-use campaign::{
-    ErrorLog, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry, Scenario, ServerError, TestTally,
-    judged_by,
-};
+use campaign::{ErrorLog, IncidentKind, JudgedRun, Reruns, Scenario, ServerError, judged_by};
+use fault_sweep::tally::{OperationNews, Reaction, RouteEntry, RunVerdicts, TestTally};
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::SharedTranscript;
 use sim::sweep::PointLog;
@@ -117,7 +115,7 @@ impl OperationJudge {
         let errors = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none() && !reruns.ends_at_heal());
         let (Some(errors), Some(run)) = (errors, run) else { return Ok(outcome) };
         let Some(examination) = examination else {
-            errors.lock().operation = run.news(&self.application);
+            run.news(&self.application).report(&mut errors.lock());
             self.variants.insert(case, (outcome.clone(), Some(run)));
             return Ok(outcome);
         };
@@ -125,7 +123,8 @@ impl OperationJudge {
         self.incidents.insert(&without_learned(case), incident.clone());
         let mut errors = errors.lock();
         // The variant itself has counted its tests.
-        (errors.tests, errors.operation) = (TestTally::default(), self.news(&run, examination, reaction));
+        RunVerdicts::of(&mut errors).tests = TestTally::default();
+        self.news(&run, examination, reaction).report(&mut errors);
         incident.into_iter().for_each(|incident| errors.add(incident));
         Ok(outcome)
     }

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use campaign::Doubt;
 use databases::compare::{Changes, Difference, Noise, Table, compare};
 use databases::{Cache, Contents, Progress, ReadError, Reader, Row};
 use decoders::Session;
+use fault_sweep::tally::Doubt;
 use programs::host::experiment::StoreReader;
 use programs::host::transcript::{Call, Store, Transcript};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::Doubt;
 use decoders::Session;
+use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::restart::ScheduledRestarts;
 use programs::host::transcript::{Call, Reading, Store, Transcript};

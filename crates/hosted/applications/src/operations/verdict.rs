@@ -5,9 +5,9 @@
 //! | the usual success | the request | a lost or repeated write |
 //! | anything else | no request; the request; after the same request again, the request once or twice | half done |
 
-use campaign::{Doubt, Reaction};
 use databases::compare::DifferenceKind::{Missing, OtherValue, Repeated, Unusual};
 use databases::compare::{Difference, Noise};
+use fault_sweep::tally::{Doubt, Reaction};
 use programs::host::transcript::{Call, Protocol, Transcript};
 
 use super::comparison::Comparison;

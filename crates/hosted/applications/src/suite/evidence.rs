@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use campaign::Excuse;
+use fault_sweep::tally::Excuse;
 
 use super::baseline::Baseline;
 use super::exchange::{CONNECTION, Exchange, Status, UNDECODED};

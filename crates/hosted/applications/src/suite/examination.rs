@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use campaign::{Excuse, TestTally};
+use fault_sweep::tally::{Excuse, TestTally};
 use sim::Time;
 
 use super::baseline::{Baseline, flaky_note};

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use campaign::{ErrorLog, JudgedRun, Reruns, Scenario, first_fault, judged_by, with_baseline_memo};
+use fault_sweep::tally::RunVerdicts;
 use sim::labels::RECOVERY;
 use sim::{Case, CaseError, End, Outcome, RunContext, Spec, property_of};
 
@@ -125,7 +126,7 @@ impl SuiteVerdict {
             }
         }
         if let Some(mut errors) = errors.map(ErrorLog::lock) {
-            errors.tests = self.tally;
+            RunVerdicts::of(&mut errors).tests = self.tally;
             self.incident.into_iter().for_each(|incident| errors.add(incident.error));
         }
     }

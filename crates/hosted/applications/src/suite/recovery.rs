@@ -1,6 +1,6 @@
 //! Judges a suite that has kept failing after the heal.
 
-use campaign::Excuse;
+use fault_sweep::tally::Excuse;
 
 use super::controls::{Controls, Original};
 use super::exchange::Status;

@@ -2,7 +2,7 @@
 //!
 //! Only proof blames a test. A control run without a result for it proves nothing, so the test then stays undecided.
 
-use campaign::Excuse;
+use fault_sweep::tally::Excuse;
 
 use self::ControlResult::{FailedAlike, FailedOtherwise, Missing, Passed, Unrepeated};
 use super::evidence::Breakage;

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use campaign::{DependencyRequest, ErrorLog};
+use campaign::ErrorLog;
+use fault_sweep::{DependencyRequest, RequestTimings};
 use sim::{Io, RequestId};
 
 use crate::record::{ProgramFact, Recorded};
@@ -31,7 +32,7 @@ impl RequestRecorder {
 
     pub(super) fn record(&mut self, request: &DependencyRequest<'_>, io: &mut Io<'_, Vocabulary>) {
         let id = RequestId::new(io.id(), request.object);
-        let late = self.log.lock().rhythms.add(id, request, io.run_time());
+        let late = RequestTimings::of(&mut self.log.lock()).add(id, request, io.run_time());
         if self.awaited.take_if(|awaited| *awaited == id && io.is_healed() && late >= self.late_min).is_some() {
             io.fact(ProgramFact::new(RESUMED, 0, Recorded::of_text(format!("makes its {} again", request.words))));
         }

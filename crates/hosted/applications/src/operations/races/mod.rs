@@ -28,10 +28,8 @@ mod work;
 
 use std::sync::Arc;
 
-use campaign::{
-    Doubt, ErrorLog, JudgedRun, Memo, OperationNews, PairReport, PairResult, PairToOverlap, Reruns, ServerError,
-    without_faults,
-};
+use campaign::{ErrorLog, JudgedRun, Memo, Reruns, ServerError, without_faults};
+use fault_sweep::tally::{Doubt, OperationNews, PairReport, PairResult, PairTally, PairToOverlap};
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::{SharedTranscript, Transcript};
 use sim::sweep::PointLog;
@@ -89,7 +87,9 @@ impl RaceJudge {
                 if let Some((errors, report)) =
                     errors.zip(examined.report.clone()).filter(|_| outcome.end == End::Passed)
                 {
-                    errors.lock().operation.pairs.add(report);
+                    let (mut errors, pairs) = (errors.lock(), PairTally::from(vec![report]));
+                    errors.verdicts.evidence = pairs.line();
+                    OperationNews { pairs, ..OperationNews::default() }.report(&mut errors);
                 }
                 Ok(outcome)
             }
@@ -98,7 +98,7 @@ impl RaceJudge {
                 news.to_overlap
                     .extend(examined.copy.map(|it| PairToOverlap { requests: requests.clone(), copy: Some(it) }));
                 examined.report.iter().for_each(|report| news.pairs.add(report.clone()));
-                errors.operation = news;
+                news.report(&mut errors);
                 examined.finding.iter().for_each(|finding| errors.add(finding.incident.clone()));
                 // The calm run has had its own verdict, and a server need not start beside a copy of itself.
                 let mut outcome = calm.outcome.clone();
@@ -114,7 +114,7 @@ impl RaceJudge {
         let shared = Arc::<SharedTranscript>::default();
         let outcome = run(&|context| context.insert(Arc::clone(&shared)))?;
         if let Some(errors) = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none()) {
-            errors.lock().operation = self.pairs_of(&shared.take());
+            self.pairs_of(&shared.take()).report(&mut errors.lock());
         }
         Ok(outcome)
     }

@@ -2,7 +2,8 @@
 
 use std::iter::once;
 
-use campaign::{Doubt, IncidentRules, PairReport, PairResult, Reruns, ServerError};
+use campaign::{IncidentRules, Reruns, ServerError};
+use fault_sweep::tally::{Doubt, PairReport, PairResult};
 use programs::host::transcript::Protocol;
 use sim::{LoadRequest, NodeId};
 

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{Doubt, Reruns};
+use campaign::Reruns;
 use databases::compare::{Difference, Noise};
 use decoders::Session;
+use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Hold, Step};
 use programs::host::transcript::{Call, Store, Transcript};
 use sim::{Case, NodeId, Outcome, Time, content_hash};

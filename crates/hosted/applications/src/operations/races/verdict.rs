@@ -9,9 +9,9 @@
 
 use std::sync::Arc;
 
-use campaign::Doubt;
 use databases::compare::{Difference, DifferenceKind, Evidence, Noise};
 use decoders::ResponseStatus;
+use fault_sweep::tally::Doubt;
 use programs::host::experiment::Hold;
 use programs::host::transcript::Call;
 

@@ -7,8 +7,8 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::DependencyRequest;
 use decoders::{MessageKind, ResponseStatus};
+use fault_sweep::DependencyRequest;
 use os::message::{Message as Write, Turn};
 use os::packet::{Content, Datagram, Payload, Segment, host_of};
 use sim::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};

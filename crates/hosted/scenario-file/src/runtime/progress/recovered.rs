@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::ErrorLog;
+use fault_sweep::RequestTimings;
 use programs::host::periodic::RESUMED;
 use programs::host::shared::SharedVolumes;
 use programs::record::is_sentence;
@@ -74,7 +75,7 @@ impl RecoveryProperty {
         if !wait.has_recovered && self.has_recovered() {
             wait.has_recovered = true;
             let late_from = observed.time + (self.description.recover_within / 4).min(BACKLOG_MAX);
-            self.errors.lock().iter().for_each(|log| log.lock().rhythms.late_from = Some(late_from));
+            self.errors.lock().iter().for_each(|log| RequestTimings::of(&mut log.lock()).late_from = Some(late_from));
         }
         self.wait = Some(wait);
     }
@@ -150,7 +151,7 @@ impl Liveness<Vocabulary> for RecoveryProperty {
 
     fn missing(&self) -> String {
         if self.wait.is_some_and(|wait| wait.has_recovered) {
-            self.errors.lock().iter().for_each(|log| log.lock().rhythms.has_waited_in_vain = true);
+            self.errors.lock().iter().for_each(|log| RequestTimings::of(&mut log.lock()).has_waited_in_vain = true);
             return "a periodic request did not come".into();
         }
         let progress = self.progress.lock();

@@ -6,8 +6,9 @@ mod remedy;
 use std::time::Duration;
 
 use campaign::figure::{Figure, Figures};
-use campaign::{IncidentKind, PairResult, ServerError};
+use campaign::{IncidentKind, ServerError};
 use databases::compare::Difference;
+use fault_sweep::tally::PairResult;
 use programs::host::experiment::Hold;
 use programs::host::transcript::Call;
 use sim::{Time, content_hash};

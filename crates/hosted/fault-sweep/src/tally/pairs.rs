@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use campaign::table::{Cell, Grade};
+use campaign::{counted, in_words};
 use serde::{Deserialize, Serialize};
 use sim::{LoadRequest, NodeId};
 
-use super::Doubt;
-#[cfg(feature = "cli")]
-use super::counts::{Counts, Grade};
-use crate::quantity::{counted, in_words};
+use super::doubt::Doubt;
 
 /// A pair that the sweep should overlap.
 #[derive(Clone, Debug)]
@@ -79,12 +78,12 @@ impl PairTally {
         }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub(crate) fn merge(&mut self, other: PairTally) {
-        other.0.into_values().for_each(|report| self.add(report));
+    pub(super) fn merge(&mut self, other: &PairTally) {
+        other.0.values().for_each(|report| self.add(report.clone()));
     }
 
     /// Returns the number of runs in which a request was held.
@@ -93,13 +92,13 @@ impl PairTally {
     }
 
     /// Names what a longer campaign would try.
-    pub(crate) fn untried(&self) -> Option<String> {
+    pub(super) fn untried(&self) -> Option<String> {
         let count = self.with(PairResult::Waiting).count();
         (count > 0).then(|| format!("{count} of {} pairs of requests", self.0.len()))
     }
 
     /// Names what it would not.
-    pub(crate) fn untested(&self) -> Option<String> {
+    pub(super) fn untested(&self) -> Option<String> {
         let services = BTreeSet::from_iter(self.with(PairResult::NotOverlapped).map(|it| it.service.as_str()));
         let pairs = counted(self.with(PairResult::NotOverlapped).count() as u64, "pair");
         let services = Some(Vec::from_iter(services)).filter(|all| !all.is_empty())?;
@@ -114,36 +113,32 @@ impl PairTally {
     }
 
     /// Returns the line of the summary.
-    #[cfg(feature = "cli")]
-    pub(crate) fn line(&self) -> Option<String> {
+    pub fn line(&self) -> Option<String> {
         let skipped: u32 = self.0.values().map(|it| it.skipped).sum();
         let (pairs, moments) = (counted(self.0.len() as u64, "pair"), counted(self.moments(), "moment"));
-        let results = Counts::of_pairs(self.0.values());
+        let results = cell_of_pairs(self.0.values());
         (!self.is_empty()).then(|| {
             format!("overlapping requests: {pairs}, held at {moments} ({skipped} more cannot differ): {results}")
         })
     }
 }
 
-#[cfg(feature = "cli")]
-impl Counts {
-    /// For example `1 with a race, 2 serializable`.
-    pub(super) fn of_pairs<'a>(pairs: impl Iterator<Item = &'a PairReport>) -> Counts {
-        let mut counts = BTreeMap::<PairResult, usize>::new();
-        pairs.for_each(|pair| *counts.entry(pair.result).or_default() += 1);
-        let words = |(result, count): (PairResult, usize)| match result {
-            PairResult::Race => (Grade::Bad, format!("{count} with a race")),
-            PairResult::Hang => (Grade::Bad, format!("{count} with a hang")),
-            PairResult::Incident => (Grade::Bad, format!("{count} with an incident")),
-            PairResult::NotJudged(doubt) => (Grade::NotJudged, format!("{count} not judged ({})", doubt.words())),
-            PairResult::Serial => (Grade::Good, format!("{count} serializable")),
-            PairResult::NotOverlapped => (Grade::NotJudged, format!("{count} served one at a time")),
-            PairResult::NoMoment => (Grade::Good, format!("{count} with no moment to hold")),
-            PairResult::Unfit => (Grade::NotJudged, format!("{count} never possible together")),
-            PairResult::Waiting => (Grade::NotJudged, format!("{count} left for a longer campaign")),
-        };
-        Counts(counts.into_iter().rev().map(words).collect())
-    }
+/// For example `1 with a race, 2 serializable`.
+pub(super) fn cell_of_pairs<'a>(pairs: impl Iterator<Item = &'a PairReport>) -> Cell {
+    let mut counts = BTreeMap::<PairResult, usize>::new();
+    pairs.for_each(|pair| *counts.entry(pair.result).or_default() += 1);
+    let words = |(result, count): (PairResult, usize)| match result {
+        PairResult::Race => (Grade::Bad, format!("{count} with a race")),
+        PairResult::Hang => (Grade::Bad, format!("{count} with a hang")),
+        PairResult::Incident => (Grade::Bad, format!("{count} with an incident")),
+        PairResult::NotJudged(doubt) => (Grade::NotJudged, format!("{count} not judged ({})", doubt.words())),
+        PairResult::Serial => (Grade::Good, format!("{count} serializable")),
+        PairResult::NotOverlapped => (Grade::NotJudged, format!("{count} served one at a time")),
+        PairResult::NoMoment => (Grade::Good, format!("{count} with no moment to hold")),
+        PairResult::Unfit => (Grade::NotJudged, format!("{count} never possible together")),
+        PairResult::Waiting => (Grade::NotJudged, format!("{count} left for a longer campaign")),
+    };
+    Cell(counts.into_iter().rev().map(words).collect())
 }
 
 impl From<Vec<PairReport>> for PairTally {
@@ -158,11 +153,11 @@ impl From<PairTally> for Vec<PairReport> {
     }
 }
 
-#[cfg(all(test, feature = "cli"))]
+#[cfg(test)]
 pub(super) mod tests {
     use super::*;
 
-    pub(in crate::errors) fn pair(routes: [&str; 2], result: PairResult, moments: u32) -> PairReport {
+    pub(in crate::tally) fn pair(routes: [&str; 2], result: PairResult, moments: u32) -> PairReport {
         let requests = routes.map(|route| LoadRequest { route: route.to_owned(), earlier: 0 });
         PairReport { service: "api".into(), requests, result, moments, skipped: moments }
     }
@@ -173,7 +168,7 @@ pub(super) mod tests {
         let one = PairTally::from(vec![pair(["a", "a"], doubt, 2), pair(["a", "b"], PairResult::Waiting, 0)]);
         let other = vec![pair(["a", "a"], PairResult::Waiting, 0), pair(["b", "b"], PairResult::NotOverlapped, 0)];
         for [mut first, second] in [[one.clone(), other.clone().into()], [other.into(), one]] {
-            first.merge(serde_json::from_str(&serde_json::to_string(&second).unwrap()).unwrap());
+            first.merge(&serde_json::from_str(&serde_json::to_string(&second).unwrap()).unwrap());
             assert_eq!(
                 first.line().unwrap(),
                 "overlapping requests: 3 pairs, held at 2 moments (2 more cannot differ): 1 not judged (with other values), \

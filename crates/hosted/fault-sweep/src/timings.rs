@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use campaign::RunErrors;
 use sim::{RequestId, Time, content_hash};
 
 /// A program with more different requests sends random names.
@@ -54,6 +55,11 @@ struct RequestTiming {
 }
 
 impl RequestTimings {
+    /// Returns the requests so far of the run with these errors.
+    pub fn of(errors: &mut RunErrors) -> &mut RequestTimings {
+        errors.recording.edit()
+    }
+
     /// Counts a request, and returns the number of the late ones with its id.
     pub fn add(&mut self, id: RequestId, request: &DependencyRequest<'_>, now: Time) -> u32 {
         if self.all.len() == RHYTHMS_MAX && !self.all.contains_key(&id) {

@@ -1,11 +1,13 @@
 //! What the faults of each dependency have done to each route of a service.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use campaign::IncidentKind;
 use serde::{Deserialize, Serialize};
 use sim::Examination;
 
-use super::{Doubt, IncidentKind, PairTally, PairToOverlap};
+use super::doubt::Doubt;
+use super::pairs::{PairTally, PairToOverlap};
 
 /// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
 const ENTRIES_MAX: usize = 16_384;
@@ -69,19 +71,18 @@ pub struct RouteTally(BTreeMap<(Route, RouteEntry), u64>);
 
 /// The numbers of faults in requests that write.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub(crate) struct JudgedWrites {
-    pub(crate) judged: u64,
+pub(super) struct JudgedWrites {
+    pub(super) judged: u64,
     /// The campaign has ended before their examination.
-    pub(crate) pending: u64,
-    pub(crate) not_judged: u64,
+    pub(super) pending: u64,
+    pub(super) not_judged: u64,
 }
 
 /// One cell of the table in a report, with its numbers of faults.
-#[cfg(feature = "cli")]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) struct RouteCell {
+pub(super) struct RouteCell {
     #[serde(flatten)]
-    pub(crate) route: Route,
+    pub(super) route: Route,
     pub(super) survived: u64,
     pub(super) failed_cleanly: u64,
     pub(super) not_judged: u64,
@@ -98,9 +99,9 @@ impl RouteTally {
         self.0.keys().next().map(|(route, _)| route)
     }
 
-    /// Whether a fault has disturbed a request to this route.
-    pub(crate) fn has(&self, route: &str) -> bool {
-        self.0.keys().any(|(own, _)| own.route == route)
+    /// Returns the routes whose requests a fault has disturbed.
+    pub(super) fn names(&self) -> BTreeSet<String> {
+        self.0.keys().map(|(own, _)| own.route.clone()).collect()
     }
 
     /// Counts a run.
@@ -108,13 +109,13 @@ impl RouteTally {
         *self.0.entry((route, entry)).or_default() += 1;
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub(crate) fn merge(&mut self, other: RouteTally) {
-        for (entry, count) in other.0 {
-            *self.0.entry(entry).or_default() += count;
+    pub(super) fn merge(&mut self, other: &RouteTally) {
+        for (entry, count) in &other.0 {
+            *self.0.entry(entry.clone()).or_default() += count;
         }
         while self.0.len() > ENTRIES_MAX {
             self.0.pop_last();
@@ -122,7 +123,7 @@ impl RouteTally {
     }
 
     /// Counts the faults in routes whose method does not promise to change nothing. A hang or a leak says nothing about writes.
-    pub(crate) fn writes(&self) -> JudgedWrites {
+    pub(super) fn writes(&self) -> JudgedWrites {
         let mut writes = JudgedWrites::default();
         let is_read = |route: &Route| ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| route.route.starts_with(it));
         for ((route, entry), count) in self.0.iter().filter(|((route, _), _)| !is_read(route)) {
@@ -142,8 +143,7 @@ impl RouteTally {
     }
 
     /// A suspect gets the result of the variant that was examined for its key.
-    #[cfg(feature = "cli")]
-    pub(crate) fn cells(&self) -> Vec<RouteCell> {
+    pub(super) fn cells(&self) -> Vec<RouteCell> {
         let mut cells: Vec<RouteCell> = Vec::new();
         for ((route, entry), count) in &self.0 {
             let reaction = match *entry {
@@ -180,11 +180,11 @@ impl RouteTally {
         });
         results.last()
     }
+}
 
+impl RouteCell {
     /// Returns the line of the summary.
-    #[cfg(feature = "cli")]
-    pub(crate) fn line(&self) -> Option<String> {
-        let cells = self.cells();
+    pub(super) fn line(cells: &[RouteCell]) -> Option<String> {
         let sum = |count: fn(&RouteCell) -> u64| cells.iter().map(count).sum::<u64>();
         let (survived, failed, open) = (sum(|it| it.survived), sum(|it| it.failed_cleanly), sum(|it| it.not_judged));
         let findings = sum(|it| it.findings.values().sum());

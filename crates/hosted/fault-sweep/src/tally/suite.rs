@@ -37,7 +37,6 @@ impl Excuse {
         matches!(self, Excuse::Undecoded | Excuse::Unexamined | Excuse::Unproven)
     }
 
-    #[cfg(feature = "cli")]
     fn words(self) -> &'static str {
         match self {
             Excuse::Told => "told of the fault",
@@ -77,27 +76,26 @@ impl TestTally {
     }
 
     /// Returns the number of tests that faults have reached, if none of them has told anything about its service.
-    pub(crate) fn all_in_vain(&self) -> Option<u64> {
+    pub(super) fn all_in_vain(&self) -> Option<u64> {
         let is_in_vain = |excuse: &Excuse| excuse.is_undecided() || *excuse == Excuse::Flaky;
         (self.judged == 0 && self.excused.keys().all(is_in_vain)).then(|| self.excused.values().sum())
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub(super) fn is_empty(&self) -> bool {
         self.judged == 0 && self.excused.is_empty() && self.notes.is_empty()
     }
 
-    pub(crate) fn merge(&mut self, other: TestTally) {
+    pub(super) fn merge(&mut self, other: &TestTally) {
         self.judged += other.judged;
-        for (excuse, count) in other.excused {
-            *self.excused.entry(excuse).or_default() += count;
+        for (excuse, count) in &other.excused {
+            *self.excused.entry(*excuse).or_default() += count;
         }
-        for line in other.notes {
-            self.note(line);
+        for line in &other.notes {
+            self.note(line.clone());
         }
     }
 
-    #[cfg(feature = "cli")]
-    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
+    pub(super) fn lines(&self) -> impl Iterator<Item = String> {
         let part = |name: &str, is_undecided: bool| {
             let own = || self.excused.iter().filter(|(excuse, _)| excuse.is_undecided() == is_undecided);
             let reasons = Vec::from_iter(own().map(|(excuse, count)| format!("{count} {}", excuse.words()))).join(", ");

@@ -32,7 +32,6 @@ pub enum Doubt {
     OutOfTime,
 }
 
-#[cfg(feature = "cli")]
 impl Doubt {
     /// They follow a number of requests.
     pub(super) fn words(self) -> &'static str {
