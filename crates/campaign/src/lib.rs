@@ -170,7 +170,7 @@ pub use environment::{
     parse_seed, shell_line, shell_quoted,
 };
 pub use errors::{
-    ErrorLog, IncidentKind, IncidentRules, OpenConnection, RunErrors, ServerError, Verdicts, first_fault,
+    ErrorLog, IncidentKind, IncidentRules, OpenConnection, RunErrors, ServerError, Severity, Verdicts, first_fault,
     without_faults,
 };
 pub use exit::Exit;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::errors::IncidentKind;
+use crate::errors::{IncidentKind, Severity};
 
 /// The files of those releases have the kind of the incident beside it, as its identity.
 pub(super) const OLD_SIGNATURE: &str = "sim::incident";
@@ -16,7 +16,7 @@ pub(crate) fn is_needed_in(text: &str) -> bool {
 pub(crate) fn migrate(value: &mut Value) {
     let renamed = |finding: &Value| {
         let kind = IncidentKind::named(finding["identity"].as_str()?).filter(|_| finding["signature"] == OLD_SIGNATURE);
-        kind.map(|kind| Value::from(kind.signature(true)))
+        kind.map(|kind| Value::from(kind.signature(Severity::Failure)))
     };
     if let Some(signature) = renamed(&value["found"]) {
         let pointer = if value["expect"].is_object() { "/expect/known" } else { "/expect" };

@@ -5,7 +5,7 @@ use sim::{End, Outcome};
 use super::known::shows_another;
 use super::renamed::OLD_SIGNATURE;
 use super::search::records_failure;
-use crate::errors::is_incident;
+use crate::errors::Severity;
 use crate::run::failure::accepted;
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::Scenario;
@@ -57,7 +57,7 @@ pub(crate) fn judge(runs: &Runs<'_>, stored: &mut StoredCase) -> (CaseStatus, Op
 pub(crate) fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> CaseStatus {
     let Some(violation) = outcome.violation() else { return without_violation(scenario, stored, outcome) };
     match &stored.expect {
-        _ if is_incident(&violation.signature) => CaseStatus::AsExpected { known: false },
+        _ if Severity::of(violation) == Severity::Listed => CaseStatus::AsExpected { known: false },
         Expect::Signature(expected) if *expected == violation.signature => CaseStatus::AsExpected { known: false },
         Expect::Known { known, .. } if *known == violation.signature && !shows_another(stored, violation) => {
             CaseStatus::AsExpected { known: true }

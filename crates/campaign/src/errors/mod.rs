@@ -58,6 +58,15 @@ pub enum IncidentKind {
     Outage,
 }
 
+/// What a finding or an incident means for its campaign.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Severity {
+    /// The summary lists it, and the exit code stays.
+    Listed,
+    /// It fails the campaign, unless the user has accepted it.
+    Failure,
+}
+
 /// An error line, a traceback or an exit.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ServerError {
@@ -76,8 +85,10 @@ pub struct ServerError {
     /// The lines that it quotes, for the patterns of known failures.
     #[serde(skip)]
     pub lines: Vec<String>,
-    /// Whether it only tells of a fault, as a refused connection or the wait on a silent one does. A race that is only listed counts too.
-    pub is_outage: bool,
+    /// Whether it is no sign of a bug by itself, like a refused connection after a fault, the wait on a silent connection, or a race with
+    /// intact data. That lowers its [severity](Self::severity).
+    #[serde(rename = "is_outage")]
+    pub is_minor: bool,
     /// The keys of its shorter forms. In another run, a crash can come between two lines of its traceback. And an older case names a
     /// finding without its route or test.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -193,8 +204,17 @@ impl IncidentKind {
     }
 
     /// The signature with which the case of such an incident ends: `sim::race` if it fails, and `sim::incident::race` if it is only listed.
-    pub fn signature(self, fails: bool) -> &'static str {
-        sim::interned(&format!("sim::{}{}", if fails { "" } else { "incident::" }, self.name()))
+    pub fn signature(self, severity: Severity) -> &'static str {
+        let prefix = match severity {
+            Severity::Listed => "sim::incident",
+            Severity::Failure => "sim",
+        };
+        sim::interned(&format!("{prefix}::{}", self.name()))
+    }
+
+    /// Returns the kind of the incident at which a run has ended with this finding.
+    pub fn of(finding: &Finding) -> Option<IncidentKind> {
+        if let Claim::Incident { kind, .. } = finding.claim { IncidentKind::named(kind) } else { None }
     }
 
     /// Whether the comparison of an operation with its reference runs shows it.
@@ -238,9 +258,12 @@ impl IncidentKind {
     }
 }
 
-/// Whether a run with this signature has ended at an incident that is no failure.
-pub(crate) fn is_incident(signature: &str) -> bool {
-    signature.starts_with("sim::incident::")
+impl Severity {
+    /// Returns the severity of the finding of a run. Only the case of an incident can end at something that is no failure.
+    pub fn of(finding: &Finding) -> Severity {
+        let is_listed = IncidentKind::of(finding).is_some_and(|it| it.signature(Severity::Listed) == finding.signature);
+        if is_listed { Severity::Listed } else { Severity::Failure }
+    }
 }
 
 impl RunErrors {
@@ -382,6 +405,33 @@ impl RunErrors {
 }
 
 impl ServerError {
+    /// Returns an ordinary error that quotes no line.
+    pub fn new(key: u64, node: NodeId, host: String, time: Time, sentence: String) -> ServerError {
+        ServerError {
+            incident: None,
+            key,
+            node,
+            host,
+            time,
+            sentence,
+            lines: Vec::new(),
+            is_minor: false,
+            heads: Vec::new(),
+            aliases: Vec::new(),
+            unexplained: None,
+            exit_key: None,
+            stands_for: None,
+            comparison: Figures::default(),
+            differing: Vec::new(),
+        }
+    }
+
+    /// Tells whether it fails a scenario that also fails on these kinds. Otherwise control runs must have proved that it is a bug.
+    pub fn severity(&self, fail_on: &[IncidentKind]) -> Severity {
+        let fails = |kind: IncidentKind| (kind.is_proven() && !self.is_minor) || fail_on.contains(&kind);
+        if self.incident.is_some_and(fails) { Severity::Failure } else { Severity::Listed }
+    }
+
     /// Whether this is its key, or that of a [shorter form](Self::heads).
     pub fn has_key(&self, key: u64) -> bool {
         self.key == key || self.heads.contains(&key) || self.aliases.contains(&key)
@@ -389,7 +439,7 @@ impl ServerError {
 
     /// Each class has its own room, so that a flood of errors hides no incident.
     fn class(&self) -> (Option<IncidentKind>, bool) {
-        (self.incident, self.is_outage)
+        (self.incident, self.is_minor)
     }
 
     /// The incidents with one value share their limits in a campaign. A library that repeats twenty writes must hide no crash.
@@ -421,6 +471,6 @@ impl ServerError {
 
     /// Whether it can tell one bug from another.
     pub(crate) fn is_telling(&self) -> bool {
-        self.incident.map_or(!self.is_outage, |kind| kind != IncidentKind::Outage)
+        self.incident.map_or(!self.is_minor, |kind| kind != IncidentKind::Outage)
     }
 }

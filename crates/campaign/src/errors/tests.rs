@@ -13,23 +13,7 @@ const STALE_LOCK: u64 = 102;
 const COMPLAINT: u64 = 103;
 
 fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
-    ServerError {
-        incident: None,
-        key,
-        node,
-        host: String::new(),
-        time: Time::from_nanos(time_ns),
-        sentence: String::new(),
-        lines: Vec::new(),
-        is_outage: false,
-        heads: Vec::new(),
-        unexplained: None,
-        exit_key: None,
-        stands_for: None,
-        comparison: Figures::default(),
-        differing: Vec::new(),
-        aliases: Vec::new(),
-    }
+    ServerError::new(key, node, String::new(), Time::from_nanos(time_ns), String::new())
 }
 
 /// Returns the symptom of a run that has not recovered. The database may have exited at 5 ns, and a node may have logged an error later.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sim::labels::STARVATIONS;
 use sim::{Case, End, FaultKind, ItemOutcome, Network, Outcome, Spec, Time, is_disturbance};
 
-use super::{IncidentKind, RunErrors, ServerError};
+use super::{IncidentKind, RunErrors, ServerError, Severity};
 
 /// What a scenario says about incidents, beyond the default.
 pub struct IncidentRules {
@@ -17,14 +17,6 @@ pub struct IncidentRules {
 }
 
 type IsKnown = dyn Fn(&ServerError, &Outcome) -> bool + Send + Sync;
-
-impl IncidentRules {
-    /// Whether an incident fails its run. Nearly each program waits on a silent connection, so that hang is only listed.
-    pub fn fails(rules: Option<&IncidentRules>, error: &ServerError) -> bool {
-        let is_requested = |kind| rules.is_some_and(|rules| rules.fail_on.contains(&kind));
-        error.incident.is_some_and(|kind| (kind.is_proven() && !error.is_outage) || is_requested(kind))
-    }
-}
 
 /// The keys of errors that need no fault.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
@@ -63,7 +55,8 @@ impl RunErrors {
 
 /// Takes the verdict from a run that a spin loop has ended, unless its case is that of this incident.
 pub(crate) fn doubt_spin(case: &Case, outcome: &mut Outcome) {
-    if let Some(violation) = outcome.violation().filter(|it| it.signature == IncidentKind::Spin.signature(false))
+    if let Some(violation) =
+        outcome.violation().filter(|it| it.signature == IncidentKind::Spin.signature(Severity::Listed))
         && case.learned.incident.is_none()
     {
         outcome.end = End::Undecided(violation.message());

@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::Pipeline;
 use crate::corpus;
 use crate::environment::{Place, unless_interrupted, within};
-use crate::errors::{BaselineErrors, IncidentKind, IncidentRules, ServerError};
+use crate::errors::{BaselineErrors, IncidentKind, ServerError, Severity};
 use crate::logs::plain;
 use crate::report::Report;
 use crate::report::incidents::{Control, Incidents, Seen, within_quota};
@@ -66,7 +66,7 @@ impl Announcer<'_> {
     pub(super) fn hear(&self, incidents: &Incidents, time: Duration) {
         let Runs { scenario, watchdog } = self.runs;
         // Such an incident gets the line of a failure.
-        let new = self.state().claim(incidents, scenario.incident_rules.as_deref());
+        let new = self.state().claim(incidents, scenario.fail_on());
         let latest = new.iter().filter(|seen| seen.error.quota().is_none()).max_by_key(|seen| seen.control_until());
         let usual = latest.map_or(Some(BaselineErrors::default()), |latest| self.usual_errors(latest, time));
         let confirmed = self.state().confirm(new, usual.as_ref());
@@ -77,9 +77,10 @@ impl Announcer<'_> {
             };
             let (name, seed, path) = (scenario.name(), seen.case.case.seed, self.place.shown(&path).display());
             let sentence = plain(&format!("{} {}", seen.error.host, seen.error.sentence));
-            watchdog
-                .progress()
-                .print(&format!("INCIDENT {name}  {}  seed {seed}  {path}\n  {sentence}", kind.signature(false)));
+            watchdog.progress().print(&format!(
+                "INCIDENT {name}  {}  seed {seed}  {path}\n  {sentence}",
+                kind.signature(Severity::Listed)
+            ));
         }
     }
 
@@ -98,12 +99,12 @@ impl Announcer<'_> {
 
 impl Announced {
     /// Returns the incidents of a run that deserve a run without faults.
-    fn claim(&mut self, of_run: &Incidents, rules: Option<&IncidentRules>) -> Vec<Seen> {
+    fn claim(&mut self, of_run: &Incidents, fail_on: &[IncidentKind]) -> Vec<Seen> {
         self.usual.merge(&of_run.usual);
         self.calm = self.calm.take().or_else(|| of_run.control.clone());
         let mut new = Incidents::beyond(of_run.all().iter().cloned(), self.usual.clone()).all().to_vec();
         new.retain(|seen| {
-            let is_failure = IncidentRules::fails(rules, &seen.error);
+            let is_failure = seen.error.severity(fail_on) == Severity::Failure;
             (self.controls < CONTROLS_MAX || seen.error.quota().is_some()) && !is_failure && self.add(&seen.error)
         });
         self.controls += usize::from(new.iter().any(|seen| seen.error.quota().is_none()));
@@ -210,26 +211,13 @@ mod tests {
     use sim::{NodeId, Time};
 
     use super::*;
-    use crate::figure::Figures;
 
     #[test]
     fn announcements_repeat_nothing_and_leave_room_for_a_more_serious_incident() {
         let error = |key, kind, heads: &[u64]| ServerError {
             incident: Some(kind),
-            key,
-            node: NodeId::node(1),
-            host: String::new(),
-            time: Time::ZERO,
-            sentence: String::new(),
-            lines: Vec::new(),
-            is_outage: false,
             heads: heads.to_vec(),
-            unexplained: None,
-            exit_key: None,
-            stands_for: None,
-            comparison: Figures::default(),
-            differing: Vec::new(),
-            aliases: Vec::new(),
+            ..ServerError::new(key, NodeId::node(1), String::new(), Time::ZERO, String::new())
         };
         let mut announced = Announced::default();
         assert!(!announced.add(&error(1, IncidentKind::Outage, &[])));

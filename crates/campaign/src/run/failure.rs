@@ -13,7 +13,7 @@ use super::{RunError, Runs};
 use crate::annex::Annex;
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
-use crate::errors::{IncidentKind, RunErrors, ServerError, is_incident};
+use crate::errors::{IncidentKind, RunErrors, ServerError, Severity};
 use crate::figure::Figures;
 use crate::parts::{FailedParts, PartId, Parts};
 use crate::promise;
@@ -221,18 +221,13 @@ impl Failure {
 
     /// Whether its case has ended at an incident that is no failure.
     pub(crate) fn is_incident(&self) -> bool {
-        is_incident(&self.finding.signature)
-    }
-
-    /// Returns the kind of the incident at which its case has ended.
-    fn incident_kind(&self) -> Option<IncidentKind> {
-        if let Claim::Incident { kind, .. } = self.finding.claim { IncidentKind::named(kind) } else { None }
+        Severity::of(&self.finding) == Severity::Listed
     }
 
     /// Whether it is a finding of the automatic checks. A service often has several, and each concerns one request. So a campaign
     /// goes on, and the user sees them all at once.
     pub(crate) fn is_of_automatic_checks(&self) -> bool {
-        self.incident_kind().is_some_and(IncidentKind::is_proven)
+        IncidentKind::of(&self.finding).is_some_and(IncidentKind::is_proven)
     }
 
     /// Whether control runs have shown that it needs its only fault or its overlap. The shrinker would repeat them for each candidate, in vain.
@@ -247,7 +242,7 @@ impl Failure {
 
     /// Says in plain words which promise it has broken.
     pub(crate) fn broken_promise(&self, spec: &sim::Spec) -> String {
-        let of_incident = self.incident_kind().map(|kind| kind.broken_promise().to_owned());
+        let of_incident = IncidentKind::of(&self.finding).map(|kind| kind.broken_promise().to_owned());
         of_incident.unwrap_or_else(|| promise::broken(&self.finding.signature, is_hosted(spec)))
     }
 

@@ -3,14 +3,18 @@
 use sim::{Case, Outcome, RunOptions, Time};
 
 use super::{RunError, Runs};
-use crate::errors::{BaselineErrors, IncidentKind, IncidentRules, RunErrors, ServerError, first_fault, without_faults};
+use crate::errors::{BaselineErrors, IncidentKind, RunErrors, ServerError, Severity, first_fault, without_faults};
 use crate::scenario::Scenario;
 
 impl Scenario {
-    /// Returns the kinds of incident that it fails on, and that only the sweep finds.
+    /// Returns the further kinds of incident that it fails on.
+    pub(crate) fn fail_on(&self) -> &[IncidentKind] {
+        self.incident_rules.as_ref().map_or(&[], |rules| &rules.fail_on)
+    }
+
+    /// Returns those of them that only the sweep finds.
     pub(crate) fn incidents_needing_sweep(&self) -> Vec<IncidentKind> {
-        let requested = self.incident_rules.iter().flat_map(|rules| &rules.fail_on);
-        requested.copied().filter(|kind| kind.needs_sweep()).collect()
+        self.fail_on().iter().copied().filter(|kind| kind.needs_sweep()).collect()
     }
 
     /// Whether a pattern or a stored case accepts an incident.
@@ -46,7 +50,7 @@ impl Runs<'_> {
         Ok(errors.to_usual())
     }
 
-    /// Replaces a run without a new failure by one that ends at its first incident, if that [is a failure](IncidentRules::fails).
+    /// Replaces a run without a new failure by one that ends at its first incident, if that [is a failure](ServerError::severity).
     pub(super) fn failing_on_incidents(
         &self,
         case: &Case,
@@ -58,7 +62,7 @@ impl Runs<'_> {
         let first_fault = first_fault(self.scenario.spec(), case, outcome);
         let is_known = |error| self.scenario.knows_incident(error, outcome);
         due.extend(errors.merged().iter().filter(|it| it.time >= first_fault && !is_known(it)));
-        due.retain(|error| IncidentRules::fails(Some(rules), error));
+        due.retain(|error| error.severity(&rules.fail_on) == Severity::Failure);
         let until = due.iter().map(|error| error.control_until(outcome.plan_time(error.time))).max();
         let Some(until) = until else { return Ok(passed) };
         let mut case = case.clone().with_learned(outcome);

@@ -1,6 +1,5 @@
 //! What the incidents of all judges have in common.
 
-use campaign::figure::Figures;
 use campaign::{IncidentKind, ServerError};
 use sim::{NodeId, Time};
 
@@ -38,22 +37,6 @@ impl Application {
         time: Time,
         sentence: String,
     ) -> ServerError {
-        ServerError {
-            incident: Some(kind),
-            key,
-            node,
-            host: self.layout.host_name(node),
-            time,
-            sentence,
-            lines: Vec::new(),
-            is_outage: false,
-            heads: Vec::new(),
-            unexplained: None,
-            exit_key: None,
-            stands_for: None,
-            comparison: Figures::default(),
-            differing: Vec::new(),
-            aliases: Vec::new(),
-        }
+        ServerError { incident: Some(kind), ..ServerError::new(key, node, self.layout.host_name(node), time, sentence) }
     }
 }

@@ -60,8 +60,7 @@ impl PeriodicRequestJudge {
         );
         let error = self.application.incident(kind, key, node, violation.time, sentence);
         if case.learned.incident == Some(error.key) {
-            let fails = self.application.fail_on_incidents.contains(&kind);
-            violation.signature = kind.signature(fails).to_owned();
+            violation.signature = kind.signature(error.severity(&self.application.fail_on_incidents)).to_owned();
             violation.node = Some(node);
             violation.claim = sim::Claim::Incident { kind: kind.name(), sentence: error.sentence.clone() };
             outcome.end = End::Failed(Box::new(violation));

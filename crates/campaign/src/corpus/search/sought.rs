@@ -6,7 +6,7 @@ use sim::{Case, ServiceError};
 
 use crate::corpus::known::{accepted_in, recorded, shows_another};
 use crate::corpus::{list, read};
-use crate::errors::ServerError;
+use crate::errors::{ServerError, Severity};
 use crate::run::Failure;
 use crate::scenario::Scenario;
 use crate::stored::{Expect, StoredCase};
@@ -91,7 +91,7 @@ impl<'a> SoughtFailure<'a> {
     /// Whether the case of this incident may show the failure.
     pub(super) fn may_be_incident(&self, error: &ServerError) -> bool {
         self.stored.case.learned.incident == Some(error.key)
-            || error.incident.is_some_and(|kind| signature(self.stored) == Some(kind.signature(false)))
+            || error.incident.is_some_and(|kind| signature(self.stored) == Some(kind.signature(Severity::Listed)))
     }
 
     /// Removes the faults of the classes that the acceptance of a known case does not cover.

@@ -89,7 +89,7 @@ impl IncidentBuilder<'_> {
         comparison.extend(rows::figures("without the fault", differences));
         let differing = [differences, beside_twice].into_iter().filter(|it| !it.is_empty());
         Verdict::Found(Box::new(ServerError {
-            is_outage: is_silent_wait,
+            is_minor: is_silent_wait,
             heads: without_route.map(|mistake| KeyMark::Operation.key(*mistake)).collect(),
             aliases: of_suspects.iter().copied().map(with_route).collect(),
             comparison: Figures(comparison),

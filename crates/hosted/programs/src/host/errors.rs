@@ -6,7 +6,6 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::figure::Figures;
 use campaign::{ErrorLog, IncidentKind, IncidentRules, ServerError};
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
@@ -193,7 +192,8 @@ impl ErrorWatch {
             self.heads.clear();
         }
         let heads = self.heads.clone();
-        let error = ServerError { incident, is_outage, heads, ..self.entry(None, Some(logged), sentence, io) };
+        let error =
+            ServerError { incident, is_minor: is_outage, heads, ..self.entry(None, Some(logged), sentence, io) };
         if self.heads.len() < HEADS_MAX && !self.heads.contains(&error.key) {
             self.heads.push(error.key);
         }
@@ -251,7 +251,7 @@ impl ErrorWatch {
                 // A script logs an error and then runs `sleep`. That error is older than the child.
                 let is_own = |time: Time| io.run_time() - time <= lasted.min(WORKER_MIN / 2);
                 let own = self.recent_error(io).filter(|(_, entry)| is_own(entry.time));
-                let has_crashed = own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage);
+                let has_crashed = own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_minor);
                 let has_failed = match *code {
                     // A child for one connection or one job ends with 0.
                     0 => has_crashed && lasted >= WORKER_MIN && is_worker,
@@ -279,7 +279,7 @@ impl ErrorWatch {
         };
         // PostgreSQL ends a process with each connection that it loses.
         let is_outage =
-            |(logged, entry): &(LoggedError, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
+            |(logged, entry): &(LoggedError, ServerError)| logged.severity == Severity::Fatal && entry.is_minor;
         let is_outage = has_lost_connection || at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
         self.add_exit(end, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), io);
     }
@@ -302,7 +302,7 @@ impl ErrorWatch {
         let unexplained = quoted.as_ref().map(|error| (error.key, Box::new(bare.clone())));
         let stands_for = quoted.clone().filter(|error| error.incident.is_some()).map(Box::new);
         let entry = self.entry(Some(end), logged.as_ref(), sentence, io);
-        let exit = ServerError { incident, is_outage, unexplained, exit_key, stands_for, ..entry };
+        let exit = ServerError { incident, is_minor: is_outage, unexplained, exit_key, stands_for, ..entry };
         self.look_for_awaited(&exit);
         self.log.lock().add_exit(exit, quoted.as_ref(), end.is_of_child());
         // Only a routine error leaves its exit unexplained. The first one of its kind makes that another incident.
@@ -321,23 +321,8 @@ impl ErrorWatch {
         let ending = end.map(ExitCause::key_text).unwrap_or_default();
         let hash = content_hash(&(&self.service, ending, logged.map(|it| (it.severity as u8, it.key()))));
         let lines = logged.into_iter().flat_map(|it| [Some(&it.line), it.exception.as_ref()]).flatten();
-        ServerError {
-            incident: None,
-            key: (hash >> 32).max(1),
-            node: io.id(),
-            host: self.host.clone(),
-            time: io.run_time(),
-            sentence,
-            lines: lines.cloned().collect(),
-            is_outage: false,
-            heads: Vec::new(),
-            unexplained: None,
-            exit_key: None,
-            stands_for: None,
-            comparison: Figures::default(),
-            differing: Vec::new(),
-            aliases: Vec::new(),
-        }
+        let error = ServerError::new((hash >> 32).max(1), io.id(), self.host.clone(), io.run_time(), sentence);
+        ServerError { lines: lines.cloned().collect(), ..error }
     }
 
     fn look_for_awaited(&mut self, error: &ServerError) {
@@ -365,7 +350,10 @@ pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, 
     if io.case().learned.incident == Some(incident.key) {
         fail(incident, io);
     }
-    sim::fail_with(kind.signature(false), sim::Claim::Incident { kind: kind.name(), sentence: incident.sentence })
+    sim::fail_with(
+        kind.signature(campaign::Severity::Listed),
+        sim::Claim::Incident { kind: kind.name(), sentence: incident.sentence },
+    )
 }
 
 /// The first line decides its key.
@@ -376,23 +364,8 @@ fn incident_without_error(
     io: &Io<'_, Vocabulary>,
 ) -> ServerError {
     let hash = content_hash(&(kind.name(), lines.first().map(|line| campaign::line_template(line))));
-    ServerError {
-        incident: Some(kind),
-        key: (hash >> 32).max(1),
-        node: io.id(),
-        host: io.id().to_string(),
-        time: io.run_time(),
-        sentence,
-        lines,
-        is_outage: false,
-        heads: Vec::new(),
-        unexplained: None,
-        exit_key: None,
-        stands_for: None,
-        comparison: Figures::default(),
-        differing: Vec::new(),
-        aliases: Vec::new(),
-    }
+    let error = ServerError::new((hash >> 32).max(1), io.id(), io.id().to_string(), io.run_time(), sentence);
+    ServerError { incident: Some(kind), lines, ..error }
 }
 
 pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
@@ -431,6 +404,6 @@ pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
 /// Ends the run at an incident.
 pub(super) fn fail(error: ServerError, io: &Io<'_, Vocabulary>) -> ! {
     let kind = error.incident.expect("only an incident is awaited");
-    let fails = IncidentRules::fails(io.context().get::<IncidentRules>().as_deref(), &error);
-    sim::fail_with(kind.signature(fails), sim::Claim::Incident { kind: kind.name(), sentence: error.sentence })
+    let severity = error.severity(io.context().get_ref::<IncidentRules>().map_or(&[], |rules| &rules.fail_on));
+    sim::fail_with(kind.signature(severity), sim::Claim::Incident { kind: kind.name(), sentence: error.sentence })
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use campaign::{Acceptance, IncidentKind, IncidentRules, Scenario, ServerError, with_incident_rules};
+use campaign::{Acceptance, IncidentKind, IncidentRules, Scenario, ServerError, Severity, with_incident_rules};
 use sim::{
     ASSERTION_PREFIX, BrokenProperty, Caveats, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome,
     ProcessEvent, RunContext, RunState, is_of_engine, property_of,
@@ -98,8 +98,8 @@ impl KnownFailureRule {
 
     /// Whether a finding has its property and its message.
     fn describes(&self, finding: &Finding) -> bool {
-        let is_failing_incident =
-            IncidentKind::named(finding.property()).is_some_and(|it| it.signature(true) == finding.signature);
+        let is_failing_incident = IncidentKind::named(finding.property())
+            .is_some_and(|it| it.signature(Severity::Failure) == finding.signature);
         (finding.property() == self.property || (self.property == INCIDENT && is_failing_incident))
             && self.message.as_ref().is_none_or(|it| it.is_match(&finding.message()))
     }

@@ -77,7 +77,7 @@ impl Reporter<'_> {
         comparison.extend(rows::figures(reference, story.differences()));
         comparison.push(Figure::Text(format!("the usual remedy: {}", story.remedy())));
         let incident = ServerError {
-            is_outage: result == PairResult::Incident,
+            is_minor: result == PairResult::Incident,
             comparison: Figures(comparison),
             differing: bug.differences.iter().map(tables).collect(),
             ..self.application.incident(kind, key, node, story.end(), story.sentence() + &copy.unwrap_or_default())
