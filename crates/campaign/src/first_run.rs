@@ -10,6 +10,7 @@ use crate::environment::progress::with_progress;
 use crate::environment::{STEP_LIMIT, Watchdog, is_within_limit, within};
 use crate::exit::Exit;
 use crate::logs::plain;
+use crate::memo::Memo;
 use crate::scenario::Scenario;
 
 /// The end of the output that a user sees.
@@ -52,7 +53,12 @@ impl LastLines {
 ///
 /// At a limit, it prints the last lines. No other run can be judged without this one, so the process ends as undecided, unless only a
 /// stored case has asked for the scenario.
-pub fn first_run(scenario: &Scenario, case: &Case, progress: impl Fn() -> String + Send) -> Outcome {
+pub fn first_run(
+    scenario: &Scenario,
+    case: &Case,
+    memo: Option<&Memo>,
+    progress: impl Fn() -> String + Send,
+) -> Outcome {
     let (watchdog, last) = (Watchdog::new(STEP_LIMIT), Arc::<LastLines>::default());
     let mut ended = None;
     let run = || {
@@ -60,6 +66,7 @@ pub fn first_run(scenario: &Scenario, case: &Case, progress: impl Fn() -> String
         let add = |context: &mut RunContext| {
             context.insert(Arc::clone(&watch.signs.probe));
             context.insert(Arc::clone(&last));
+            memo.iter().for_each(|memo| memo.add_to(context));
         };
         let mut options = RunOptions { pulse: Some(&watch.signs.pulse), ..RunOptions::default() };
         let outcome =

@@ -167,7 +167,7 @@ pub use environment::date::{WrongDate, parse as parse_date, resolve as resolve_d
 pub use environment::wall::Stopwatch;
 pub use environment::{
     Base, DEFAULT_SEEDS, Place, STEP_LIMIT, Watchdog, WrongVariable, file, halt_if_abandoned, on_this_machine, outputs,
-    parse_seed, shell_line, shell_quoted,
+    parse_seed, shell_line, shell_quoted, show_progress,
 };
 pub use errors::{
     ErrorLog, IncidentKind, IncidentRules, OpenConnection, RunErrors, ServerError, Severity, Verdicts, first_fault,
@@ -184,7 +184,7 @@ pub use logs::{plain, template as line_template};
 pub use memo::Memo;
 pub use points::{SweptPoint, UntestedValues};
 pub use quantity::{Span, counted, in_words};
-pub use real_inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
+pub use real_inputs::{CONTENT_MARK, ReadFiles, RealInputs, TIMED_BITS};
 pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
     Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,
@@ -198,8 +198,9 @@ pub use scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds}
 pub use scenario::command::{with_command, with_other_commands};
 pub use scenario::judged::{JudgedRun, Reruns, judged_by};
 pub use scenario::{
-    Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, Scenario, refusing_given_seeds, scenario, settled_by,
-    with_baseline_memo, with_incident_rules, with_notes, with_real_inputs, with_search, with_variant_events,
+    Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, Scenario, refusing_given_seeds, run_with_memo,
+    scenario, settled_by, with_baseline_memo, with_incident_rules, with_notes, with_real_inputs, with_search,
+    with_variant_events,
 };
 pub use secrets::{
     MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_given, note_private, note_public,

@@ -1,14 +1,16 @@
 //! What the runs of one search, or the seeds of one boot, remember for each other.
 
 use std::any::Any;
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use crate::environment::{Settings, is_abandoned, show_progress};
+use sim::RunContext;
+
+use crate::environment::{Settings, is_abandoned};
 
 /// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
+/// A run finds its memo in its context.
 ///
 /// A run that confirms a result does not use that of the search, so it still notices a program that is not deterministic.
 #[derive(Clone)]
@@ -37,10 +39,6 @@ impl Default for Confirmations {
     fn default() -> Confirmations {
         Confirmations { memo: Memo::shared_by(2, false), fingerprints: Mutex::default() }
     }
-}
-
-thread_local! {
-    static CURRENT: RefCell<Option<Memo>> = const { RefCell::new(None) };
 }
 
 impl Default for Memo {
@@ -79,64 +77,49 @@ impl Memo {
         Memo { records: false, ..self.clone() }
     }
 
-    /// Makes some runs with the memo of this thread's search, or else with the `other` one or a new one. `records` says whether later runs
-    /// resume from them.
-    pub(crate) fn share<T>(other: Option<&Memo>, records: bool, runs: impl FnMut() -> T) -> T {
-        let own = CURRENT.with_borrow(Clone::clone).filter(|memo| memo.shared.is_search);
+    /// Returns the memo for some control runs: that of the `judged` run if it serves a search, or else the `other` one or a new one.
+    /// `records` says whether later runs resume from them.
+    pub(crate) fn for_control_runs(judged: Option<&Memo>, other: Option<&Memo>, records: bool) -> Memo {
+        let own = judged.filter(|memo| memo.is_search()).cloned();
         let other = || other.filter(|memo| !memo.is_spoilt()).map(Memo::lent);
-        Memo { records, ..own.or_else(other).unwrap_or_default() }.run(runs)
+        Memo { records, ..own.or_else(other).unwrap_or_default() }
     }
 
     /// Makes a run with this memo. If that is [spoilt](Self::spoil) by the end of the run, makes it again without.
-    pub fn run<T>(&self, mut run: impl FnMut() -> T) -> T {
-        struct Restore(Option<Memo>);
-        impl Drop for Restore {
-            fn drop(&mut self) {
-                CURRENT.set(self.0.take());
-            }
-        }
-        let with_memo = (!self.is_spoilt()).then(|| {
-            let _outer = Restore(CURRENT.replace(Some(self.clone())));
-            run()
-        });
-        with_memo.filter(|_| !self.is_spoilt()).unwrap_or_else(run)
+    pub fn run<T>(&self, mut run: impl FnMut(Option<&Memo>) -> T) -> T {
+        let with_memo = (!self.is_spoilt()).then(|| run(Some(self)));
+        with_memo.filter(|_| !self.is_spoilt()).unwrap_or_else(|| run(None))
     }
 
-    /// Returns the content of the memo of this thread's run, if it has one. The first caller chooses the type.
-    pub fn current<T: Default + Send + Sync + 'static>() -> Option<Arc<T>> {
-        let Memo { shared, .. } = CURRENT.with_borrow(Clone::clone)?;
-        Arc::clone(shared.content.get_or_init(|| Arc::new(T::default()))).downcast().ok()
+    /// Lets the processes of a run find it.
+    pub(crate) fn add_to(&self, context: &mut RunContext) {
+        context.insert(Arc::new(self.clone()));
     }
 
-    /// The bytes that this content may have.
-    pub fn budget() -> u64 {
-        CURRENT.with_borrow(|memo| memo.as_ref().map_or(0, |memo| memo.shared.bytes_max))
+    /// Returns its content. The first caller chooses the type, and creates it from the number of bytes that it may have.
+    pub fn content<T: Send + Sync + 'static>(&self, new: impl FnOnce(u64) -> T) -> Option<Arc<T>> {
+        Arc::clone(self.shared.content.get_or_init(|| Arc::new(new(self.shared.bytes_max)))).downcast().ok()
     }
 
-    /// Whether other runs can share more than the warm-up of this thread's run.
-    pub fn is_search() -> bool {
-        CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(|memo| memo.shared.is_search))
+    /// Whether other runs can share more than the warm-up of a run.
+    pub fn is_search(&self) -> bool {
+        self.shared.is_search
     }
 
-    /// Whether this thread's run adds its new messages.
-    pub fn records() -> bool {
-        CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(|memo| memo.records))
+    /// Whether a run adds its new messages.
+    pub fn records(&self) -> bool {
+        self.records
     }
 
-    /// Declares that this content is wrong.
-    pub fn spoil() {
-        CURRENT.with_borrow(|memo| memo.iter().for_each(|memo| memo.is_spoilt.store(true, Ordering::Relaxed)));
+    /// Declares that its content is wrong.
+    pub fn spoil(&self) {
+        self.is_spoilt.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the real machine has cut this thread's run short: it is abandoned, or will repeat without its spoilt memo. Nothing that it
+    /// Whether the real machine has cut a run with this memo short: it is abandoned, or will repeat without its spoilt memo. Nothing that it
     /// has found out may outlast it.
-    pub fn is_run_void() -> bool {
-        is_abandoned() || CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(Memo::is_spoilt))
-    }
-
-    /// Tells the watchdog that a call makes progress. One call can replay all that a program has done in an earlier run.
-    pub fn show_progress() {
-        show_progress();
+    pub fn is_run_void(memo: Option<&Memo>) -> bool {
+        is_abandoned() || memo.is_some_and(Memo::is_spoilt)
     }
 }
 
@@ -144,22 +127,26 @@ impl Memo {
 mod tests {
     use super::*;
 
+    fn budget(memo: Option<&Memo>) -> u64 {
+        memo.map_or(0, |memo| memo.shared.bytes_max)
+    }
+
     #[test]
     fn control_runs_resume_from_their_search_and_never_from_a_confirmation() {
         let [search, suite, confirmation] = [(1, true), (2, true), (3, false)].map(|(size, it)| Memo::new(size, it));
-        let budget = || Memo::share(Some(&suite), false, Memo::budget);
-        assert_eq!([search.run(budget), confirmation.run(budget), budget()], [1, 2, 2]);
-        suite.run(Memo::spoil);
-        assert_eq!(budget(), Memo::default().shared.bytes_max);
+        let of_controls = |judged| Memo::for_control_runs(judged, Some(&suite), false).run(budget);
+        assert_eq!([Some(&search), Some(&confirmation), None].map(of_controls), [1, 2, 2]);
+        suite.spoil();
+        assert_eq!(of_controls(None), Memo::default().shared.bytes_max);
     }
 
     #[test]
     fn stored_case_spoils_only_its_own_use_of_a_memo() {
         let (suite, mut budgets) = (Memo::with_budget(1), Vec::new());
-        suite.lent().run(|| {
-            budgets.push(Memo::budget());
-            Memo::spoil();
+        suite.lent().run(|memo| {
+            budgets.push(budget(memo));
+            memo.into_iter().for_each(Memo::spoil);
         });
-        assert_eq!((budgets, suite.run(Memo::budget)), (vec![1, 0], 1));
+        assert_eq!((budgets, suite.run(budget)), (vec![1, 0], 1));
     }
 }

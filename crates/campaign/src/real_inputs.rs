@@ -1,8 +1,8 @@
 //! The real files on which the runs of a scenario depend.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Mutex;
+use std::mem;
+use std::sync::{Mutex, PoisonError};
 
 /// The low bits of a fingerprint also depend on the modification time. Without [`CONTENT_MARK`], no other bit counts.
 pub const TIMED_BITS: u32 = 24;
@@ -10,10 +10,9 @@ pub const TIMED_BITS: u32 = 24;
 /// Marks a fingerprint whose bits above [`TIMED_BITS`] depend on the content alone.
 pub const CONTENT_MARK: u64 = 1 << 48;
 
-thread_local! {
-    /// The paths so far, if the run of this thread lists them.
-    pub(crate) static READ: RefCell<Option<BTreeSet<String>>> = const { RefCell::new(None) };
-}
+/// The constant of a run that lists the real files which it reads.
+#[derive(Default)]
+pub struct ReadFiles(Mutex<BTreeSet<String>>);
 
 /// Tells the versions of the real files that the runs of a scenario read.
 pub struct RealInputs {
@@ -39,14 +38,15 @@ impl RealInputs {
     ) -> RealInputs {
         RealInputs { versions, warned: Mutex::default(), select: Box::new(select), fingerprint: Box::new(fingerprint) }
     }
+}
 
-    /// Whether the run of this thread lists the files that it reads.
-    pub fn are_listed() -> bool {
-        READ.with_borrow(Option::is_some)
+impl ReadFiles {
+    /// Adds a path.
+    pub fn add(&self, path: String) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(path);
     }
 
-    /// Adds a path to that list.
-    pub fn add(path: String) {
-        READ.with_borrow_mut(|read| read.as_mut().map(|read| read.insert(path)));
+    pub(crate) fn take(&self) -> BTreeSet<String> {
+        mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }

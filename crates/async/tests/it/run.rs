@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use campaign::{DEFAULT_SEEDS, default_seeds};
+use campaign::{DEFAULT_SEEDS, Memo, default_seeds, run_with_memo};
 use effort::effort;
 use programs::host::Hosted;
 use sim::{
@@ -85,6 +85,11 @@ pub fn calm_case(scenario: &Scenario) -> Case {
 
 /// Runs one case of a program.
 pub fn case(scenario: &Scenario, case: &Case) -> Run {
+    case_with_memo(scenario, case, None)
+}
+
+/// Runs one case, which may resume from earlier runs.
+pub fn case_with_memo(scenario: &Scenario, case: &Case, memo: Option<&Memo>) -> Run {
     let mut lines = Vec::new();
     let mut keep = |record: &Record| {
         let line = match &record.what {
@@ -98,6 +103,6 @@ pub fn case(scenario: &Scenario, case: &Case) -> Run {
         lines.extend(record.node.map(|node| format!("{node} {line}")));
     };
     let mut options = RunOptions { trace: Some(&mut keep), ..RunOptions::default() };
-    let outcome = scenario.run(case, &mut options).expect("the case belongs to the scenario");
+    let outcome = run_with_memo(scenario, case, memo, &mut options).expect("the case belongs to the scenario");
     Run { outcome, lines }
 }

@@ -35,7 +35,7 @@ fn paused(scenario: &Scenario, at_ms: u64) -> Case {
 
 /// Checks some runs of a program that prints a real file first. Returns whether they go on from snapshots: a replay would print it anew.
 fn resumes(scenario: &Scenario, file: &Path, memo: &Memo, what: &str) -> bool {
-    let shared = |at_ms| memo.run(|| run::case(scenario, &paused(scenario, at_ms)));
+    let shared = |at_ms| memo.run(|memo| run::case_with_memo(scenario, &paused(scenario, at_ms), memo));
     let alone = |at_ms| run::case(scenario, &paused(scenario, at_ms));
     fs::write(file, "old").unwrap();
     for at_ms in [900, 400, 700, 410].into_iter().take(effort(2, 4)) {
@@ -133,7 +133,7 @@ fn cases_without_some_of_their_faults_have_their_own_digests_on_several_threads(
             for eighth in (first..8).step_by(2) {
                 let (mut case, count) = (case.clone(), case.plan.items.len());
                 case.plan.items.drain(count * eighth / 8..count * (eighth + 1) / 8);
-                let shared = memo.run(|| run::case(&scenario, &case));
+                let shared = memo.run(|memo| run::case_with_memo(&scenario, &case, memo));
                 assert_same(&shared, &run::case(&scenario, &case), &format!("seed {seed}, eighth {eighth}"));
             }
         };

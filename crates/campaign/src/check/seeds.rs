@@ -45,7 +45,8 @@ impl Scenario {
             panic!("sim: {}: {reason}", self.name());
         }
         let case = self.spec().expand(Hex(seed), &Expansion::default());
-        let runs = Runs { scenario: self, watchdog: &Watchdog::new(STEP_LIMIT) };
+        let watchdog = Watchdog::new(STEP_LIMIT);
+        let runs = Runs::new(self, &watchdog);
         match runs.run_recorded(&case) {
             Ok((outcome, records)) => SeedRun { case, outcome, records },
             Err(error) => panic!("sim: {}  seed {}: {}", self.name(), case.seed, inert(&error.to_string())),
@@ -69,7 +70,8 @@ impl Scenario {
             return Err(CheckError::without_failure(format_args!("{}: {reason}", self.name())));
         }
         catches_panics().and_then(|()| Unfit::if_oversize(self)).map_err(CheckError::without_failure)?;
-        let runs = Runs { scenario: self, watchdog: &Watchdog::new(STEP_LIMIT) };
+        let watchdog = Watchdog::new(STEP_LIMIT);
+        let runs = Runs::new(self, &watchdog);
         let mut seeds = seeds.peekable();
         if seeds.peek().is_none() {
             return Err(CheckError::without_failure(format_args!("{}: expected at least one seed", self.name())));

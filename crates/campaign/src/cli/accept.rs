@@ -100,7 +100,7 @@ impl Context<'_> {
             Err(error) => return Ok(CaseStatus::Stale(error.to_string())),
         };
         let _phase = self.watchdog.progress().main_phase(format!("running {}", self.place.shown(path).display()));
-        let (runs, started) = (Runs { scenario, watchdog: &self.watchdog }, Stopwatch::start());
+        let (runs, started) = (Runs::new(scenario, &self.watchdog), Stopwatch::start());
         let outcome = match corpus::judge(&runs, &mut stored) {
             (CaseStatus::NoLongerFails, Some(outcome)) if stored.expect == Expect::Pass => outcome,
             (status, _) => return Ok(status),

@@ -52,7 +52,7 @@ impl Exec {
     fn run(self, program: Program<'_>, scenarios: &[Scenario]) -> Result<ExitCode, Error> {
         let context = context(program, scenarios)?;
         let (stored, scenario) = context.case_for_halt("exec", &self.which)?;
-        let runs = Runs { scenario, watchdog: &context.watchdog };
+        let runs = Runs::new(scenario, &context.watchdog);
         // A spare node boots later, but the run up to there can take long.
         let find_at = |time| find(&self.node, &runs, &stored.case, time);
         let node = find_at(Time::ZERO).or_else(|unknown| find_at(self.at).or(Err(unknown)))?;

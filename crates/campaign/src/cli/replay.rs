@@ -43,7 +43,7 @@ impl Context<'_> {
             let (stored, scenario) = self.case_for_halt("replay", &arguments.which)?;
             eprintln!(
                 "{}",
-                export.write_at::<Error>(at, &Runs { scenario, watchdog: &self.watchdog }, &stored.case)?.join("\n")
+                export.write_at::<Error>(at, &Runs::new(scenario, &self.watchdog), &stored.case)?.join("\n")
             );
             return Ok(Exit::Clean);
         }
@@ -57,7 +57,7 @@ impl Context<'_> {
             eprintln!("\nsim: {} has {}", folder.display(), files.join(", "));
         }
         if let Some(export) = export.filter(|_| !matches!(exit, Exit::Bug | Exit::Usage)) {
-            let lines = export.write(&Runs { scenario, watchdog: &self.watchdog }, &stored.case)?;
+            let lines = export.write(&Runs::new(scenario, &self.watchdog), &stored.case)?;
             eprintln!("\n{}", lines.join("\n"));
         }
         Ok(exit)
@@ -74,18 +74,18 @@ impl Context<'_> {
         let case = &stored.case;
         let line = self.replay_command(which, case);
         let name = which.name();
-        let runs = Runs { scenario, watchdog: &self.watchdog };
-        let run = |case: &Case| match arguments.break_at {
+        let runs = Runs::new(scenario, &self.watchdog);
+        let run = |runs: &Runs<'_>| match arguments.break_at {
             Some(event) => runs.run_to_break(case, event).map(|outcome| (outcome, RunErrors::default())),
-            None => trace::run(&runs, case, arguments.trace, logs),
+            None => trace::run(runs, case, arguments.trace, logs),
         };
         let (mut saved, started) = (stored.clone(), Stopwatch::start());
         let ran = if arguments.save.is_some() {
-            let (ran, files) = runs.recording_files(|| run(case));
+            let (ran, files) = runs.recording_files(run);
             saved.files = files;
             ran
         } else {
-            run(case)
+            run(&runs)
         };
         let (outcome, errors) = match ran {
             Ok(ran) => ran,
@@ -157,7 +157,7 @@ impl Context<'_> {
     fn bisect(&self, arguments: &Replay) -> Exit {
         let case = self.case("replay", &arguments.which);
         let Ok((stored, scenario)) = case else { return Exit::Untestable };
-        let runs = Runs { scenario, watchdog: &self.watchdog };
+        let runs = Runs::new(scenario, &self.watchdog);
         let Ok(outcome) = runs.run(&stored.case) else { return Exit::Untestable };
         let as_stored = arguments.which.case.as_ref().and_then(|path| corpus::read(&self.resolve(path)).ok());
         let has_own_knobs = as_stored.is_none_or(|it| it.case.knobs == stored.case.knobs);

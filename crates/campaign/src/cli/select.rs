@@ -128,12 +128,12 @@ impl Context<'_> {
             _ if self.only_scenario().is_some() => return Err(Error::expected(command, "a case, or --seed")),
             _ => return Err(Error::expected(command, "a case, or --scenario and --seed")),
         };
-        Runs { scenario, watchdog: &self.watchdog }.warn_of_versions(&stored);
-        Runs { scenario, watchdog: &self.watchdog }.adapt_knobs(&mut stored.case);
+        Runs::new(scenario, &self.watchdog).warn_of_versions(&stored);
+        Runs::new(scenario, &self.watchdog).adapt_knobs(&mut stored.case);
         stored.case.ignored_properties.append(&mut which.ignored.of(&[scenario])?);
         stored.case.unbounded |= which.changes.unbounded;
         if which.changes.concern_items() {
-            which.changes.apply(&Runs { scenario, watchdog: &self.watchdog }, &mut stored.case)?;
+            which.changes.apply(&Runs::new(scenario, &self.watchdog), &mut stored.case)?;
             // The recorded failure belongs to the unchanged case.
             stored = StoredCase { files: stored.files, ..stored.case.into() };
         }
@@ -144,7 +144,7 @@ impl Context<'_> {
     pub(super) fn case_for_halt(&self, command: &str, which: &WhichCase) -> Result<(StoredCase, &Scenario), Error> {
         let (mut stored, scenario) = self.case(command, which)?;
         if which.case.is_none()
-            && let Ok(outcome) = (Runs { scenario, watchdog: &self.watchdog }).run(&stored.case)
+            && let Ok(outcome) = Runs::new(scenario, &self.watchdog).run(&stored.case)
         {
             stored.case.learned.extend(&outcome.learned);
         }

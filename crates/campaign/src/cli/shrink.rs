@@ -24,7 +24,7 @@ impl Context<'_> {
         let (stored, scenario) = self.case("shrink", &arguments.which)?;
         let name = arguments.which.name();
         let case = &stored.case;
-        let runs = Runs { scenario, watchdog: &self.watchdog };
+        let runs = Runs::new(scenario, &self.watchdog);
         let Some(ran) = in_time(case, || runs.run(case)) else { return Ok(Exit::Undecided) };
         let outcome = match ran {
             Ok(outcome) => outcome,

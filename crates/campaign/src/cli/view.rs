@@ -14,7 +14,7 @@ impl Context<'_> {
         let which = &arguments.which;
         let (stored, scenario) = self.case("view", which)?;
         let replay = self.replay_command(which, &stored.case).to_string();
-        let runs = Runs { scenario, watchdog: &self.watchdog };
+        let runs = Runs::new(scenario, &self.watchdog);
         let why = arguments.why.then(|| Search { branches: BRANCHES.get(), jobs: jobs(None), time: None });
         let (page, outcome) =
             view::page(&runs, &stored, &replay, why).map_err(|error| Error::about(which.name(), error))?;

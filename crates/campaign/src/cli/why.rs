@@ -21,7 +21,7 @@ impl Context<'_> {
     pub(super) fn why(&self, arguments: &Why) -> CommandResult {
         let (stored, scenario) = self.case("why", &arguments.which)?;
         let (name, case) = (arguments.which.name(), &stored.case);
-        let runs = Runs { scenario, watchdog: &self.watchdog };
+        let runs = Runs::new(scenario, &self.watchdog);
         let mut records = Vec::new();
         let options = RunOptions { trace: Some(&mut |record| records.push(record.clone())), ..RunOptions::default() };
         let Some(ran) = in_time(case, || runs.run_with(case, options)) else { return Ok(Exit::Undecided) };

@@ -76,7 +76,7 @@ pub(crate) fn decisions<'a>(runs: Runs<'a>, search: &Search<'_>) -> io::Result<V
 fn open<'a>(runs: Runs<'a>, path: &Path) -> Result<(Runs<'a>, StoredCase), String> {
     let stored = read(path).map_err(|unreadable| unreadable.reason)?;
     let scenario = runs.scenario.for_command(stored.command.as_ref()).map_err(|error| error.to_string())?;
-    Ok((Runs { scenario, ..runs }, stored))
+    Ok((Runs::new(scenario, runs.watchdog), stored))
 }
 
 /// Keeps the best of several similar cases with the same command and the same failure today, and every case with a note.

@@ -36,7 +36,7 @@ pub(crate) enum CaseStatus {
 pub(crate) fn judge(runs: &Runs<'_>, stored: &mut StoredCase) -> (CaseStatus, Option<Outcome>) {
     runs.warn_of_versions(stored);
     runs.adapt_knobs(&mut stored.case);
-    let outcome = match runs.resuming(&stored.case, || runs.run(&stored.case)) {
+    let outcome = match runs.resuming(&stored.case, |runs| runs.run(&stored.case)) {
         Ok(outcome) => outcome,
         Err(RunError::Case(error)) => return (CaseStatus::Stale(error.to_string()), None),
         Err(RunError::Mistake(mistake)) if runs.scenario.is_of_a_case() => {

@@ -318,7 +318,7 @@ mod tests {
         let scenario = scenario.build();
         let directory = std::env::temp_dir().join(format!("campaign-keep-{}", std::process::id()));
         let watchdog = Watchdog::new(Duration::from_secs(60));
-        let runs = Runs { scenario: &scenario, watchdog: &watchdog };
+        let runs = Runs::new(&scenario, &watchdog);
         let store = CaseStore { directory: &directory, corpus: &directory, runs, by: "a test", file: None };
         let shrinking = Shrinking::new(NonZeroUsize::MIN).into();
         let mut shown = Vec::new();

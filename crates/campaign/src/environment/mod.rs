@@ -43,6 +43,6 @@ pub use self::speed::on_this_machine;
 #[cfg(feature = "cli")]
 pub(crate) use self::watchdog::limit_runs;
 pub(crate) use self::watchdog::{
-    Abandoned, GRACE, is_abandoned, is_within_limit, show_progress, unless_interrupted, unless_slow, within,
+    Abandoned, GRACE, is_abandoned, is_within_limit, unless_interrupted, unless_slow, within,
 };
-pub use self::watchdog::{STEP_LIMIT, Watchdog, halt_if_abandoned};
+pub use self::watchdog::{STEP_LIMIT, Watchdog, halt_if_abandoned, show_progress};

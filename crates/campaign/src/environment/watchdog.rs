@@ -122,8 +122,8 @@ thread_local! {
     static ABANDONED: RefCell<Option<Abandoned>> = const { RefCell::new(None) };
 }
 
-/// Gives the present call of this thread the whole limit again.
-pub(crate) fn show_progress() {
+/// Tells the watchdog that a call makes progress. One call can replay all that a program has done in an earlier run.
+pub fn show_progress() {
     if let Some(signs) = SIGNS.with_borrow(Weak::upgrade) {
         signs.pulse.fetch_add(PROGRESS, Ordering::Relaxed);
     }

@@ -51,10 +51,11 @@ impl Kinds {
             return Default::default();
         }
         let mut forget = |record: &Record| _ = record.log_line().map(|line| self.0.remove(&template(&line)));
-        let mut run =
-            || runs.run_watched(&calm, RunOptions { trace: Some(&mut forget), ..RunOptions::default() }, None, &|_| {});
+        let mut run = |runs: &Runs<'_>| {
+            runs.run_watched(&calm, RunOptions { trace: Some(&mut forget), ..RunOptions::default() }, None, &|_| {})
+        };
         // Most findings of a suite have the same run without faults, and an application can take a minute to boot.
-        match if let Some(memo) = &runs.scenario.baseline_memo { memo.run(run) } else { run() } {
+        match if let Some(memo) = &runs.scenario.baseline_memo { runs.with_memo(memo, run) } else { run(runs) } {
             Ok((outcome, errors)) if matches!(outcome.end, End::Passed) => (self, errors),
             _ => Default::default(),
         }

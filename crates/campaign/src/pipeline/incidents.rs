@@ -64,7 +64,7 @@ struct Announced {
 impl Announcer<'_> {
     /// Takes the incidents of one run. A run without faults may take this real time.
     pub(super) fn hear(&self, incidents: &Incidents, time: Duration) {
-        let Runs { scenario, watchdog } = self.runs;
+        let Runs { scenario, watchdog, .. } = self.runs;
         // Such an incident gets the line of a failure.
         let new = self.state().claim(incidents, scenario.fail_on());
         let latest = new.iter().filter(|seen| seen.error.quota().is_none()).max_by_key(|seen| seen.control_until());

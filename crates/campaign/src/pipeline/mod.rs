@@ -208,7 +208,7 @@ impl Pipeline<'_> {
     }
 
     pub(crate) fn runs<'b>(&'b self, scenario: &'b Scenario) -> Runs<'b> {
-        Runs { scenario, watchdog: self.watchdog }
+        Runs::new(scenario, self.watchdog)
     }
 
     /// Whether the findings end the campaign before the next run of this scenario.

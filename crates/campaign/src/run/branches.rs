@@ -144,7 +144,8 @@ impl Survey<'_> {
             while let Some(task) = Some(next.fetch_add(1, Ordering::Relaxed)).filter(|task| *task < all) {
                 let moment = moments[(task % count) as usize];
                 let branch = self.branches.branch(moment, (task / count) as u32);
-                let run = || within(move |_| is_over(), || self.memo.run(|| self.branches.fails(&branch))).ok();
+                let fails = |runs: &Runs<'_>| Branches { runs: *runs, ..*self.branches }.fails(&branch);
+                let run = || within(move |_| is_over(), || self.branches.runs.with_memo(&self.memo, fails)).ok();
                 let Some(fails) = (!is_over()).then(run).flatten().transpose()? else { return Ok(false) };
                 let mut rates = self.rates();
                 let rate = rates.entry(moment).or_default();

@@ -283,21 +283,21 @@ impl Failure {
     /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
     /// reliable then; a scenario with real inputs gets a third run. After a signal the failure may stay unconfirmed.
     pub(crate) fn confirmed(self, runs: &Runs<'_>) -> Failure {
-        self.confirmed_by(runs, |case| runs.run(case).map(Rerun::from)).0
+        self.confirmed_by(runs, |runs, case| runs.run(case).map(Rerun::from)).0
     }
 
     /// [Confirms](Self::confirmed) the failure, and returns the run for its report.
     pub(crate) fn confirmed_for_report(self, runs: &Runs<'_>) -> (Failure, Option<Rerun>) {
-        self.confirmed_by(runs, |case| Rerun::for_report(runs, case))
+        self.confirmed_by(runs, Rerun::for_report)
     }
 
     fn confirmed_by(
         mut self,
         runs: &Runs<'_>,
-        run: impl Fn(&Case) -> Result<Rerun, RunError>,
+        run: impl Fn(&Runs<'_>, &Case) -> Result<Rerun, RunError>,
     ) -> (Failure, Option<Rerun>) {
         let _phase = self.phase(runs, "confirming");
-        let again = || run(&self.stored.case);
+        let again = |runs: &Runs<'_>| run(runs, &self.stored.case);
         // An application often has several such findings, and each boot can take a minute.
         let confirm = || match self.is_of_automatic_checks() {
             true => runs.recording_shared_files(again),

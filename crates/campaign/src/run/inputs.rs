@@ -2,14 +2,14 @@
 //!
 //! Only the run that confirms or saves a case lists them, so other runs pay nothing.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::PoisonError;
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError};
 
 use sim::{Case, Outcome};
 
 use super::Runs;
 use crate::memo::Confirmations;
-use crate::real_inputs::{CONTENT_MARK, READ, TIMED_BITS};
+use crate::real_inputs::{CONTENT_MARK, ReadFiles, TIMED_BITS};
 use crate::scenario::Scenario;
 use crate::stored::{RealFiles, StoredCase};
 
@@ -26,22 +26,26 @@ impl RealFiles {
 
 impl Runs<'_> {
     /// Makes a run, and also returns the real files that it has used.
-    pub(crate) fn recording_files<T>(&self, run: impl FnOnce() -> T) -> (T, RealFiles) {
+    pub(crate) fn recording_files<T>(&self, run: impl FnOnce(&Runs<'_>) -> T) -> (T, RealFiles) {
         self.with_fingerprints(&mut BTreeMap::new(), run)
     }
 
     /// Does the same for a run that shares its warm-up with the [earlier confirmations](Confirmations).
-    pub(crate) fn recording_shared_files<T>(&self, mut run: impl FnMut() -> T) -> (T, RealFiles) {
+    pub(crate) fn recording_shared_files<T>(&self, mut run: impl FnMut(&Runs<'_>) -> T) -> (T, RealFiles) {
         let Confirmations { memo, fingerprints } = &*self.scenario.confirmations;
         let known = &mut fingerprints.lock().unwrap_or_else(PoisonError::into_inner);
-        memo.run(|| self.with_fingerprints(known, &mut run))
+        self.with_memo(memo, |runs| runs.with_fingerprints(known, &mut run))
     }
 
-    fn with_fingerprints<T>(&self, known: &mut BTreeMap<String, u64>, run: impl FnOnce() -> T) -> (T, RealFiles) {
-        let Some(real) = &self.scenario.real_inputs else { return (run(), RealFiles::default()) };
-        READ.set(Some(BTreeSet::new()));
-        let outcome = run();
-        let names = (real.select)(READ.take().unwrap_or_default());
+    fn with_fingerprints<T>(
+        &self,
+        known: &mut BTreeMap<String, u64>,
+        run: impl FnOnce(&Runs<'_>) -> T,
+    ) -> (T, RealFiles) {
+        let Some(real) = &self.scenario.real_inputs else { return (run(self), RealFiles::default()) };
+        let files = Arc::<ReadFiles>::default();
+        let outcome = run(&Runs { read_files: Some(&files), ..*self });
+        let names = (real.select)(files.take());
         let input = |name: String| (name.clone(), *known.entry(name).or_insert_with_key(|it| (real.fingerprint)(it)));
         (outcome, RealFiles { inputs: names.into_iter().map(input).collect(), ..RealFiles::of(self.scenario) })
     }

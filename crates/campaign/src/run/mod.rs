@@ -31,6 +31,8 @@ pub use self::failure::{Failure, FailureClass};
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::errors::{ErrorLog, RunErrors, doubt_spin, first_fault};
+use crate::memo::Memo;
+use crate::real_inputs::ReadFiles;
 use crate::scenario::Scenario;
 use crate::stored::StoredCase;
 use crate::triage::SweptFault;
@@ -40,6 +42,9 @@ use crate::triage::SweptFault;
 pub(crate) struct Runs<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(crate) watchdog: &'a Watchdog,
+    /// Each run, and each of its control runs, gets these two in its context.
+    memo: Option<&'a Memo>,
+    read_files: Option<&'a Arc<ReadFiles>>,
 }
 
 /// The reason why a run has no outcome.
@@ -79,7 +84,16 @@ pub fn refuse_mistake(line: &str) -> ! {
     sim::refuse(Mistake::InScenarioFile(line.to_owned()))
 }
 
-impl Runs<'_> {
+impl<'a> Runs<'a> {
+    pub(crate) fn new(scenario: &'a Scenario, watchdog: &'a Watchdog) -> Runs<'a> {
+        Runs { scenario, watchdog, memo: None, read_files: None }
+    }
+
+    /// Makes some runs [with a memo](Memo::run).
+    pub(crate) fn with_memo<T>(&self, memo: &Memo, mut run: impl FnMut(&Runs<'_>) -> T) -> T {
+        memo.run(|memo| run(&Runs { memo: memo.or(self.memo), ..*self }))
+    }
+
     pub(crate) fn run(&self, case: &Case) -> Result<Outcome, RunError> {
         self.run_with(case, RunOptions::default())
     }
@@ -137,10 +151,10 @@ impl Runs<'_> {
     }
 
     /// Makes the run of a case. If that begins as the baseline of the scenario does, it resumes from there: a boot can take a minute.
-    pub(crate) fn resuming<T>(&self, case: &Case, mut run: impl FnMut() -> T) -> T {
+    pub(crate) fn resuming<T>(&self, case: &Case, mut run: impl FnMut(&Runs<'_>) -> T) -> T {
         match self.scenario.baseline_memo.as_ref().filter(|_| case.mode.is_calm) {
-            Some(memo) => memo.lent().run(run),
-            None => run(),
+            Some(memo) => self.with_memo(&memo.lent(), run),
+            None => run(self),
         }
     }
 
@@ -148,7 +162,7 @@ impl Runs<'_> {
     pub(crate) fn today(&self, stored: &StoredCase) -> Option<Failure> {
         let mut stored = stored.clone();
         knobs::adapt(self.scenario.spec(), &mut stored.case);
-        let outcome = unless_interrupted(|| self.resuming(&stored.case, || self.run(&stored.case)))?.ok()?;
+        let outcome = unless_interrupted(|| self.resuming(&stored.case, |runs| runs.run(&stored.case)))?.ok()?;
         Failure::of(self.scenario, &stored, &outcome)
     }
 
@@ -258,6 +272,8 @@ impl Runs<'_> {
         let add = |context: &mut RunContext| {
             log.iter().for_each(|log| context.insert(Arc::clone(log)));
             watch.iter().for_each(|watch| context.insert(Arc::clone(&watch.signs.probe)));
+            self.memo.iter().for_each(|memo| memo.add_to(context));
+            self.read_files.iter().for_each(|files| context.insert(Arc::clone(files)));
             add_constants(context);
         };
         // A `&mut dyn` can be cast to a shorter lifetime, but an `Option` of one cannot.
@@ -304,7 +320,7 @@ mod tests {
     use std::sync::atomic::AtomicBool;
     use std::sync::{Arc, Mutex};
 
-    use sim::{Checker, Event, Expansion, Flaw, Hex, Judgement, Observed, PlanEvent, Time};
+    use sim::{Checker, Checks, Event, Expansion, Flaw, Hex, Judgement, Observed, PlanEvent, RunContext, Time};
 
     use crate::environment::{STEP_LIMIT, Watchdog};
     use crate::memo::Memo;
@@ -319,18 +335,23 @@ mod tests {
 
     impl Checker<Silence> for Spy {
         fn observe(&mut self, observed: &Observed<'_, Silence>) -> Judgement {
-            self.0.lock().unwrap().push(Memo::current::<()>().is_some());
             let is_heal = matches!(observed.what, Event::Plan(PlanEvent::Healed { .. }));
             Judgement::holds_if(!is_heal, || Flaw { explanation: "the heal".into(), witnesses: Vec::new() })
+        }
+    }
+
+    impl Checks<Silence> for Spy {
+        fn share_state(&self, context: &mut RunContext) {
+            self.0.lock().unwrap().push(context.get::<Memo>().is_some());
         }
     }
 
     #[test]
     fn only_candidates_and_branches_have_a_memo() {
         let (spy, watchdog, jobs) = (Spy::default(), Watchdog::new(STEP_LIMIT), NonZeroUsize::MIN);
-        let scenario = crate::scenario::<sim::Idle<Silence>>("silence").checker("spy", spy.clone()).build();
-        let (runs, case) =
-            (Runs { scenario: &scenario, watchdog: &watchdog }, scenario.spec().expand(Hex(1), &Expansion::default()));
+        let scenario =
+            crate::scenario::<sim::Idle<Silence>>("silence").checker("spy", spy.clone()).checks(spy.clone()).build();
+        let (runs, case) = (Runs::new(&scenario, &watchdog), scenario.spec().expand(Hex(1), &Expansion::default()));
         let seen = || {
             let mut seen = std::mem::take(&mut *spy.0.lock().unwrap());
             seen.dedup();

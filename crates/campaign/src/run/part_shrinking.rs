@@ -27,7 +27,7 @@ pub(super) fn shrink(
         // The search cannot begin without the trail of a first run.
         let time = if count == 0 { Some(Duration::MAX) } else { time_left(count) };
         let add = |context: &mut RunContext| context.insert(Arc::new(EndsAtResult));
-        let run = || memo.run(|| runs.run_watched(case, RunOptions::default(), None, &add));
+        let run = || runs.with_memo(&memo, |runs| runs.run_watched(case, RunOptions::default(), None, &add));
         let ended = time.filter(|_| !is_cut_short).and_then(|time| within(move |age| age >= time, run).ok());
         is_cut_short = ended.is_none();
         let (outcome, errors) = ended?.ok()?;
@@ -40,7 +40,7 @@ pub(super) fn shrink(
     let SmallCase { case, faults_before, faults } = parts.shrink(original, part, &trail, &mut trial)?;
 
     // The trials have ended at the result of the part, and the rest of the run must still confirm the failure.
-    let Some(Ok(outcome)) = unless_slow(|| memo.run(|| runs.run(&case))) else { return Some(failure) };
+    let Some(Ok(outcome)) = unless_slow(|| runs.with_memo(&memo, |runs| runs.run(&case))) else { return Some(failure) };
     let size = |faults: usize, time: Time| Size {
         faults: faults as u32,
         nodes: 0,

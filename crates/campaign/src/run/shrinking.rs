@@ -243,7 +243,7 @@ impl Search<'_> {
     fn work(&self) {
         while let Some((candidate, time)) = self.next() {
             // Without one of its faults, a case can take for ever.
-            let run = || self.memo.run(|| self.runs.run_variant(&candidate.case, candidate.options()));
+            let run = || self.runs.with_memo(&self.memo, |runs| runs.run_variant(&candidate.case, candidate.options()));
             let run = within(move |age| age >= time, run);
             let mut shrinker = self.shrinker();
             match run {

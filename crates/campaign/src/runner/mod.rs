@@ -176,7 +176,7 @@ impl Campaign {
         let baselines = planner.as_mut().map(|planner| self.baselines(scenario, &mut **planner)).unwrap_or_default();
         let (sweeps, ended) = (planner.is_some(), Condvar::new());
         let queue = Mutex::new(Queue::new(self, planner, baselines, &ends, self.empty_report(scenario)));
-        let runs = Runs { scenario, watchdog };
+        let runs = Runs::new(scenario, watchdog);
         let started = Stopwatch::start();
         let boots = Boots::new(sweeps, scenario.baseline_memo.clone());
         let witness = OnceLock::new();

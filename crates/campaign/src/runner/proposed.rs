@@ -27,9 +27,9 @@ impl Campaign {
     pub(super) fn run_proposed(&self, runs: Runs<'_>, boots: &Boots, proposal: &mut Proposal) -> Result<Run, RunError> {
         let index = proposal.index;
         let run_once = |Proposal { case, points, .. }: &Proposal| {
-            boots
-                .memo_of_variant(case, index)
-                .run(|| self.run_case(runs, case.clone(), index, Some(Arc::clone(points))))
+            runs.with_memo(&boots.memo_of_variant(case, index), |runs| {
+                self.run_case(*runs, case.clone(), index, Some(Arc::clone(points)))
+            })
         };
         let mut run = run_once(proposal)?;
         let has_healed = run.outcome.plan_time(run.outcome.time) >= proposal.case.plan.heal.at_ns;
@@ -44,8 +44,8 @@ impl Campaign {
             let fails_anyway = self.keep_going && {
                 let mut control = proposal.case.clone();
                 control.plan.items.truncate(*item);
-                let control =
-                    boots.memo_of_variant(&control, index).run(|| self.run_case(runs, control.clone(), index, None));
+                let memo = boots.memo_of_variant(&control, index);
+                let control = runs.with_memo(&memo, |runs| self.run_case(*runs, control.clone(), index, None));
                 let own = failure.key();
                 control
                     .ok()

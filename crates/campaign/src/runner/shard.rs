@@ -72,13 +72,13 @@ impl Campaign {
                 continue;
             }
             let again = || match variant {
-                Some(stored) => self.run_case(Runs { scenario, watchdog }, stored.case.clone(), *index, None),
+                Some(stored) => self.run_case(Runs::new(scenario, watchdog), stored.case.clone(), *index, None),
                 None => {
                     let mut case = scenario.expand(self.seed(scenario, *index), &self.expansion);
                     case.learned.extend(learned);
                     // The merge may run on another day.
                     case.knobs.extend(today_s.map(|date_s| (DATE_S.to_owned(), date_s)));
-                    let run = self.run_case(Runs { scenario, watchdog }, self.with_options(case), *index, None)?;
+                    let run = self.run_case(Runs::new(scenario, watchdog), self.with_options(case), *index, None)?;
                     Ok(Run { is_fresh: true, ..run })
                 }
             };

@@ -124,8 +124,12 @@ impl<'b> Worker<'_, 'b> {
             return campaign.run_dense_variant(runs, index, cues);
         }
         let log = || self.sweeps.then(|| Arc::new(PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO)));
-        let run = || campaign.run_fresh(runs, index, &sim::Learned::default(), log());
-        if self.sweeps || runs.scenario.spec().has_boot_seeds() { boots.memo(index).run(run) } else { run() }
+        let run = |runs: &Runs<'_>| campaign.run_fresh(*runs, index, &sim::Learned::default(), log());
+        if self.sweeps || runs.scenario.spec().has_boot_seeds() {
+            runs.with_memo(&boots.memo(index), run)
+        } else {
+            run(&runs)
+        }
     }
 
     fn queue(&self) -> MutexGuard<'_, Queue<'b>> {

@@ -7,6 +7,7 @@ use sim::{Case, CaseError, Outcome, Probe, RunContext, RunOptions};
 
 use super::{Run, Scenario};
 use crate::memo::Memo;
+use crate::real_inputs::ReadFiles;
 
 /// Makes runs that the caller of the judged run does not see. They have neither its trace nor its constants.
 pub struct Reruns<'a> {
@@ -14,6 +15,7 @@ pub struct Reruns<'a> {
     /// The constants of the scenario, and those of the judged run.
     plain: &'a RunContext,
     judged: &'a RunContext,
+    memo: Option<&'a Memo>,
     baseline_memo: Option<&'a Memo>,
     pulse: Option<&'a AtomicU64>,
     ends_at_heal: bool,
@@ -33,6 +35,7 @@ pub fn judged_by(
             run: &*inner,
             plain: &plain,
             judged,
+            memo: judged.get_ref(),
             baseline_memo: baseline_memo.as_ref(),
             pulse: options.pulse,
             ends_at_heal: options.until_heal,
@@ -56,12 +59,30 @@ impl Reruns<'_> {
         add(&mut context);
         // The watchdog would take a long run without its pulse and its probe for a hang.
         self.judged.get::<Probe>().into_iter().for_each(|probe| context.insert(probe));
+        // The verdict depends on the files that a control run reads, too.
+        self.judged.get::<ReadFiles>().into_iter().for_each(|files| context.insert(files));
+        self.memo.iter().for_each(|memo| memo.add_to(&mut context));
         (self.run)(&context, case, &mut RunOptions { pulse: self.pulse, ..RunOptions::default() }, None)
     }
 
     /// Lets some runs resume from earlier ones, also in a replay. `records` says whether later ones resume from them.
-    pub fn share<T>(&self, records: bool, runs: impl FnMut() -> T) -> T {
-        Memo::share(self.baseline_memo, records, runs)
+    pub fn share<T>(&self, records: bool, runs: impl FnMut(&Reruns<'_>) -> T) -> T {
+        self.with_memo(&Memo::for_control_runs(self.memo, self.baseline_memo, records), runs)
+    }
+
+    /// Makes some runs [with another memo](Memo::run).
+    pub fn with_memo<T>(&self, memo: &Memo, mut runs: impl FnMut(&Reruns<'_>) -> T) -> T {
+        memo.run(|memo| runs(&Reruns { memo: memo.or(self.memo), ..*self }))
+    }
+
+    /// Returns the memo of its runs.
+    pub fn memo(&self) -> Option<&Memo> {
+        self.memo
+    }
+
+    /// Whether its runs are [void](Memo::is_run_void).
+    pub fn are_void(&self) -> bool {
+        Memo::is_run_void(self.memo)
     }
 
     /// Returns a constant of the judged run, such as a log that its caller reads.

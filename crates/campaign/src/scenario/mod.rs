@@ -232,6 +232,19 @@ pub fn with_variant_events(scenario: Scenario, events_per_seed: u64) -> Scenario
     Scenario { variant_events: Some(events_per_seed), ..scenario }
 }
 
+/// [Runs](Scenario::run) a case with a memo, and without a campaign.
+///
+/// # Errors
+/// Returns a [`CaseError`] without a run if the case does not fit the scenario.
+pub fn run_with_memo(
+    scenario: &Scenario,
+    case: &Case,
+    memo: Option<&Memo>,
+    options: &mut RunOptions<'_>,
+) -> Result<Outcome, CaseError> {
+    scenario.run_with_constants(|context| memo.iter().for_each(|memo| memo.add_to(context)), case, options, None)
+}
+
 /// Lets `try_check` and `run_seed` refuse a scenario, for this reason.
 pub fn refusing_given_seeds(scenario: Scenario, reason: &'static str) -> Scenario {
     Scenario { refusal: Some(reason), ..scenario }

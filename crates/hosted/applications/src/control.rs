@@ -78,8 +78,9 @@ impl<T: Clone> CaseCache<T> {
         self.by_hash.lock().get(&content_hash(case)).cloned()
     }
 
-    pub(crate) fn insert(&self, case: &impl Hash, value: T) {
-        if Memo::is_run_void() {
+    /// Keeps a value, unless the runs with this memo that have found it are void.
+    pub(crate) fn insert(&self, case: &impl Hash, value: T, memo: Option<&Memo>) {
+        if Memo::is_run_void(memo) {
             return;
         }
         let mut by_hash = self.by_hash.lock();
@@ -90,11 +91,16 @@ impl<T: Clone> CaseCache<T> {
     }
 
     /// `find` runs without the lock, because a job that waited for the control run of another one would look like a hang.
-    pub(crate) fn get_or_find(&self, case: &Case, find: impl FnOnce() -> Result<T, CaseError>) -> Result<T, CaseError> {
+    pub(crate) fn get_or_find(
+        &self,
+        case: &Case,
+        reruns: &Reruns<'_>,
+        find: impl FnOnce() -> Result<T, CaseError>,
+    ) -> Result<T, CaseError> {
         if let Some(known) = self.get(case) {
             return Ok(known);
         }
-        find().inspect(|found| self.insert(case, found.clone()))
+        find().inspect(|found| self.insert(case, found.clone(), reruns.memo()))
     }
 }
 
@@ -105,11 +111,11 @@ mod tests {
     #[test]
     fn cache_forgets_what_a_run_with_a_spoilt_memo_has_found() {
         let (cache, mut tries) = (CaseCache::new(1), 0);
-        Memo::with_budget(1).run(|| {
-            Memo::spoil();
+        Memo::with_budget(1).run(|memo| {
+            memo.into_iter().for_each(Memo::spoil);
             tries += 1;
             if cache.get(&"case").is_none() {
-                cache.insert(&"case", tries);
+                cache.insert(&"case", tries, memo);
             }
         });
         assert_eq!(cache.get(&"case"), Some(2));

@@ -71,7 +71,7 @@ impl PeriodicRequestJudge {
 
     fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<RequestTimings>, CaseError> {
         let control = without_faults(&self.spec, case);
-        self.controls.get_or_find(&control, || {
+        self.controls.get_or_find(&control, reruns, || {
             let run = ControlRun::new(&control).with(Arc::new(ControlRunSettings));
             let (outcome, log) = run.record::<ErrorLog>(reruns)?;
             let mut rhythms = mem::take(RequestTimings::of(&mut log.take()));

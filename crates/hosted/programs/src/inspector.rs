@@ -23,7 +23,7 @@ impl Inspector for BinaryInspector {
     }
 
     fn show_progress(&self) {
-        campaign::Memo::show_progress();
+        campaign::show_progress();
     }
 
     fn on_this_machine(&self, limit: Duration) -> Duration {
@@ -61,7 +61,7 @@ impl Inspector for BinaryInspector {
     }
 
     fn show_progress(&self) {
-        campaign::Memo::show_progress();
+        campaign::show_progress();
     }
 
     fn on_this_machine(&self, limit: Duration) -> Duration {

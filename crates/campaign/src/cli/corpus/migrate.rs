@@ -33,7 +33,7 @@ impl Context<'_> {
             }
         };
         let migration = match scenario.for_command(stored.command.as_ref()) {
-            Ok(scenario) => migrate(Runs { scenario, watchdog: &self.watchdog }, &self.search(), path, stored),
+            Ok(scenario) => migrate(Runs::new(scenario, &self.watchdog), &self.search(), path, stored),
             Err(error) => Migration::Unchanged(CaseStatus::Stale(error.to_string())),
         };
         let (stored, mut changes, today) = match migration {

@@ -103,7 +103,7 @@ impl Context<'_> {
             Err(error) => return stale(error.to_string()),
         };
         stored.case.ignored_properties.extend(ignored.iter().cloned());
-        let runs = Runs { scenario, watchdog: &self.watchdog };
+        let runs = Runs::new(scenario, &self.watchdog);
         let phase = self.watchdog.progress().main_phase(format!("running {shown}"));
         let started = Stopwatch::start();
         let (status, outcome) = corpus::judge(&runs, &mut stored);

@@ -13,7 +13,7 @@ impl Context<'_> {
         let (mut removed, mut kept) = (0, 0);
         for scenario in self.scenarios {
             let name = scenario.name();
-            let runs = Runs { scenario, watchdog: &self.watchdog };
+            let runs = Runs::new(scenario, &self.watchdog);
             let decisions = decisions(runs, &self.search()).map_err(|error| self.unlisted(name, error))?;
             for (path, decision) in decisions {
                 let shown = self.place.shown(&path).display();

@@ -42,7 +42,7 @@ impl Context<'_> {
     pub(in crate::cli) fn twin_side(&self, arguments: &TwinSeeds) -> CommandResult {
         end_with_parent();
         let scenario = self.scenario(&arguments.scenario)?;
-        let runs = Runs { scenario, watchdog: &self.watchdog };
+        let runs = Runs::new(scenario, &self.watchdog);
         let learns = scenario.spec().has_executables;
         let cases = seeds(&arguments.which, scenario.spec())?
             .into_iter()

@@ -197,7 +197,8 @@ impl<'a> Searcher<'a> {
                 Some((parts, _)) => parts.vary(case, number),
                 None => variation(runs.scenario.spec(), case, number),
             };
-            let (run_time, run) = (self.run_time(), || memo.run(|| runs.run_variant(&case, RunOptions::default())));
+            let (run_time, run) =
+                (self.run_time(), || runs.with_memo(&memo, |runs| runs.run_variant(&case, RunOptions::default())));
             let outcome = match within(move |age| age >= run_time, run) {
                 Ok(outcome) => outcome.ok(),
                 Err(Abandoned { is_interrupted: true, .. }) => {
@@ -235,7 +236,7 @@ impl<'a> Searcher<'a> {
         let memo = Memo::default();
         let again = |StoredCase { case, swept_fault, request, .. }| {
             let case = self.sought.narrowed(case);
-            let outcome = memo.run(|| runs.run_variant(&case, RunOptions::default())).ok()?;
+            let outcome = runs.with_memo(&memo, |runs| runs.run_variant(&case, RunOptions::default())).ok()?;
             let new = StoredCase { case, swept_fault, request, shrunk: None, ..stored.clone() };
             Failure::of(runs.scenario, &new, &outcome).filter(|failure| self.sought.is(failure))
         };

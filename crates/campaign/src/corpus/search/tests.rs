@@ -52,8 +52,7 @@ impl Project {
         let place = Place { corpus: root.join("sim-seeds"), scratch: root.join("cases"), root };
         let (watchdog, stop, scenario) = (Watchdog::new(STEP_LIMIT), AtomicBool::new(false), scenario(1_000..1_100));
         let mut report = Campaign::new(Base::new(1), 200).run(&scenario, &watchdog, &stop, &|_| {});
-        let (limits, runs) =
-            (ShrinkLimits::from(Shrinking::new(NonZeroUsize::MIN)), Runs { scenario: &scenario, watchdog: &watchdog });
+        let (limits, runs) = (ShrinkLimits::from(Shrinking::new(NonZeroUsize::MIN)), Runs::new(&scenario, &watchdog));
         let (failure, _) = limits.shrink(&runs, report.failures.remove(0).failure, &stop);
         Project { place, stored: with_origin(&failure, "a test"), watchdog, stop }
     }
@@ -64,7 +63,7 @@ impl Project {
     }
 
     fn passed<'a>(&'a self, scenario: &'a Scenario) -> PassedCase<'a> {
-        let (runs, mut stored) = (Runs { scenario, watchdog: &self.watchdog }, self.stored.clone());
+        let (runs, mut stored) = (Runs::new(scenario, &self.watchdog), self.stored.clone());
         let (status, outcome) = judge(&runs, &mut stored);
         assert_eq!(status, CaseStatus::NoLongerFails);
         PassedCase { runs, path: "case.json".into(), stored, outcome: outcome.unwrap(), took: Duration::ZERO }

@@ -84,7 +84,7 @@ impl Calm {
             scenario = scenario.with_constant(Arc::new(schedule)).with_constant(Arc::clone(&first));
             let progress =
                 || format!("{}: running without delays; {} tests so far", case.scenario, first.lock().periods.len());
-            let outcome = first_run(&scenario, &case, progress);
+            let outcome = first_run(&scenario, &case, None, progress);
             let record = first.take();
             let obstacle = obstacle(&record, &outcome, runner).filter(|it| !names.contains(&it.name));
             if let Some(obstacle) = obstacle.filter(|_| set_aside.len() < SET_ASIDE_MAX) {

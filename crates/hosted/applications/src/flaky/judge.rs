@@ -163,7 +163,7 @@ impl FlakyJudge {
     fn without_delays(&self, tests: Option<Vec<String>>, reruns: &Reruns<'_>) -> Result<Arc<TestRecord>, CaseError> {
         let mut case = self.calm_case.clone();
         case.mode.tests = tests;
-        self.calm_runs.get_or_find(&case, || {
+        self.calm_runs.get_or_find(&case, reruns, || {
             let run =
                 ControlRun::new(&case).with(Arc::new(Schedule::of(&case, None, Arc::clone(&self.calm.set_aside))));
             Ok(Arc::new(run.record::<SharedRecord>(reruns)?.1.take()))

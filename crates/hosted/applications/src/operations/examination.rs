@@ -1,6 +1,5 @@
 //! Decides what a fault has done to its operation. A further run without a result proves nothing, so the operation is then not judged.
 
-use campaign::Memo;
 use fault_sweep::tally::{Doubt, Reaction};
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::Transcript;
@@ -27,7 +26,7 @@ pub(super) fn examine(experiments: Experiments<'_>, examination: Examination, ap
             leak.map(report).ok_or(Doubt::NoReference)
         }
     };
-    let verdict = if Memo::is_run_void() { Err(Doubt::OutOfTime) } else { verdict };
+    let verdict = if experiments.reruns.are_void() { Err(Doubt::OutOfTime) } else { verdict };
     verdict.unwrap_or_else(|doubt| Verdict::Cleared(Reaction::NotJudged(doubt)))
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{Memo, Reruns, without_faults};
+use campaign::{Reruns, without_faults};
 use decoders::Session;
 use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
@@ -68,7 +68,7 @@ pub(super) fn carry_out(
     experiment: Experiment,
     extend: impl FnOnce(ControlRun<'_>) -> ControlRun<'_>,
 ) -> Result<(Outcome, Transcript), Doubt> {
-    if Memo::is_run_void() {
+    if reruns.are_void() {
         return Err(Doubt::OutOfTime);
     }
     let mut case = case.clone();
@@ -92,7 +92,7 @@ impl Experiments<'_> {
     /// What happens without the fault?
     pub(super) fn calm(&self) -> Result<Arc<Transcript>, Doubt> {
         let case = self.calm_case();
-        let calm = self.memory.calm.get_or_find(&case, || {
+        let calm = self.memory.calm.get_or_find(&case, self.reruns, || {
             let (_, transcript) = ControlRun::new(&case).with_requests().record::<SharedTranscript>(self.reruns)?;
             Ok(Arc::new(transcript.take()))
         });

@@ -116,11 +116,11 @@ impl OperationJudge {
         let (Some(errors), Some(run)) = (errors, run) else { return Ok(outcome) };
         let Some(examination) = examination else {
             run.news(&self.application).report(&mut errors.lock());
-            self.variants.insert(case, (outcome.clone(), Some(run)));
+            self.variants.insert(case, (outcome.clone(), Some(run)), reruns.memo());
             return Ok(outcome);
         };
         let (reaction, incident) = self.examine(&run, examination, reruns);
-        self.incidents.insert(&without_learned(case), incident.clone());
+        self.incidents.insert(&without_learned(case), incident.clone(), reruns.memo());
         let mut errors = errors.lock();
         // The variant itself has counted its tests.
         RunVerdicts::of(&mut errors).tests = TestTally::default();
@@ -136,7 +136,8 @@ impl OperationJudge {
         if let Some(known) = self.variants.get(&case) {
             return Ok(known);
         }
-        let (outcome, transcript) = reruns.share(true, || ControlRun::new(&case).record::<SharedTranscript>(reruns))?;
+        let (outcome, transcript) =
+            reruns.share(true, |reruns| ControlRun::new(&case).record::<SharedTranscript>(reruns))?;
         let run = DisturbedRun::new(&self.spec, &case, &outcome, transcript.take());
         Ok((outcome, run.map(Arc::new)))
     }
@@ -160,8 +161,10 @@ impl OperationJudge {
         examination: Examination,
         reruns: &Reruns<'_>,
     ) -> Result<Option<ServerError>, CaseError> {
-        let find = || Ok(self.variant(case, reruns)?.1.and_then(|run| self.examine(&run, examination, reruns).1));
-        self.incidents.get_or_find(&without_learned(case), || reruns.share(false, find))
+        let find = |reruns: &Reruns<'_>| {
+            Ok(self.variant(case, reruns)?.1.and_then(|run| self.examine(&run, examination, reruns).1))
+        };
+        self.incidents.get_or_find(&without_learned(case), reruns, || reruns.share(false, find))
     }
 
     fn news(&self, run: &DisturbedRun, examination: Examination, reaction: Reaction) -> OperationNews {

@@ -141,7 +141,7 @@ impl<'a> Trials<'a> {
         let restarts = Arc::new(ScheduledRestarts(restarted.map(|node| (node, start)).into_iter().collect()));
         let found = self.experiments.carry_out(&case, experiment, |run| run.with(restarts));
         let found = found.map(|(_, transcript)| Arc::new(self.snapshot(&readers, &transcript, has_load)));
-        memory.references.insert(&key, found.clone());
+        memory.references.insert(&key, found.clone(), self.experiments.reruns.memo());
         found
     }
 

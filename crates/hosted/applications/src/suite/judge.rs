@@ -74,7 +74,7 @@ impl SuiteJudge {
             let verdict = known.unwrap_or_else(|| judge(&outcome));
             (outcome, verdict)
         };
-        self.verdicts.insert(case, verdict.clone());
+        self.verdicts.insert(case, verdict.clone(), reruns.memo());
         verdict.apply(&mut outcome, reruns.constant::<ErrorLog>().as_deref());
         Ok(outcome)
     }

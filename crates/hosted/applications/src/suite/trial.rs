@@ -97,7 +97,8 @@ impl Baselines {
     /// Makes the passes of `squall run`, for a scenario without a calm run.
     pub fn of_rehearsal(suite: &Suite, scenario: &Scenario, case: &Case) -> Baselines {
         let trials = &suite.trial;
-        let outcome = first_run(scenario, case, || format!("{}: running the suite without faults", case.scenario));
+        let outcome =
+            first_run(scenario, case, None, || format!("{}: running the suite without faults", case.scenario));
         conclude(&trials.repeated, &outcome);
         trials.calm.set(trials.repeated.get());
         Baselines { suite: suite.clone(), calm: None, memo: Memo::default() }
@@ -116,7 +117,7 @@ impl Baselines {
             let [tests, requests] = [&trial.tests, &trial.requests].map(|count| count.load(Ordering::Relaxed));
             format!("{}: running the suite without faults; {tests} tests and {requests} requests so far", calm.scenario)
         };
-        conclude(&trials.calm, &memo.run(|| first_run(&scenario, &calm, progress)));
+        conclude(&trials.calm, &memo.run(|memo| first_run(&scenario, &calm, memo, progress)));
         if trials.calm.passed().is_none_or(|baseline| baseline.repetition.is_some()) {
             trials.repeated.set(trials.calm.get());
         }
@@ -146,7 +147,8 @@ impl Baselines {
         // A job that waited for another one would look like a hang, so each one that comes too early makes the run itself.
         let Some(calm) = self.calm.as_ref().filter(|_| result.is_open()) else { return Ok(result) };
         let trial = Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() });
-        let outcome = self.memo.run(|| ControlRun::new(calm).with(Arc::clone(&trial)).with_requests().run(reruns));
+        let outcome = reruns
+            .with_memo(&self.memo, |reruns| ControlRun::new(calm).with(Arc::clone(&trial)).with_requests().run(reruns));
         let outcome = outcome.expect("the case of a trial fits its scenario");
         // A trial on the calm run halts by itself, too.
         if outcome.violation().is_some_and(|it| it.signature == HALTED) && result.is_open() {

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicPtr, Ordering};
 use std::time::Duration;
 use std::{env, fs, mem, ptr, thread};
 
-use campaign::Memo;
+use campaign::{Memo, run_with_memo};
 use sim::{Expansion, Hex, RunOptions};
 use squall_async::{AllReturn, Fault, FaultKind, Item, Outcome, Scenario, Target, Time, blocking_program};
 
@@ -100,7 +100,7 @@ fn overflow_of_the_stack_during_a_run_has_its_usual_message() {
 }
 
 /// Runs a program for a second without a fault, or with one pause.
-fn run(scenario: &Scenario, is_paused: bool) -> Outcome {
+fn run(scenario: &Scenario, is_paused: bool, memo: Option<&Memo>) -> Outcome {
     let mut case = scenario.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
     case.plan.heal.at_ns = Time::from_duration(Duration::from_secs(1));
     case.plan.items.extend(
@@ -109,7 +109,7 @@ fn run(scenario: &Scenario, is_paused: bool) -> Outcome {
                 .lasting_ns(200_000_000),
         ),
     );
-    scenario.run(&case, &mut RunOptions::default()).unwrap()
+    run_with_memo(scenario, &case, memo, &mut RunOptions::default()).unwrap()
 }
 
 /// Returns a program that calls one function at its boot, and another one at each tick, with the number of that tick.
@@ -129,10 +129,10 @@ fn after_change(name: &str, act: fn()) -> Outcome {
     let (file, memo) = (node::folder(name), Memo::default());
     let path = file.clone();
     let scenario = ticker(name, move || fs::exists(&path).unwrap().then(act).unwrap_or_default(), |_| {});
-    assert_eq!(memo.run(|| run(&scenario, false)).violation(), None);
+    assert_eq!(memo.run(|memo| run(&scenario, false, memo)).violation(), None);
 
     fs::write(&file, "").unwrap();
-    let (shared, alone) = (memo.run(|| run(&scenario, true)), run(&scenario, true));
+    let (shared, alone) = (memo.run(|memo| run(&scenario, true, memo)), run(&scenario, true, None));
     fs::remove_file(file).unwrap();
     assert_eq!((&shared.end, shared.digest), (&alone.end, alone.digest));
     shared
@@ -186,7 +186,7 @@ fn snapshot_does_not_keep_the_pages_that_its_parent_maps_later() {
     };
     let (scenario, memo) = (ticker("sparse", map, scan), Memo::default());
     for is_paused in [false, true] {
-        assert_eq!(memo.run(|| run(&scenario, is_paused)).violation(), None);
+        assert_eq!(memo.run(|memo| run(&scenario, is_paused, memo)).violation(), None);
     }
     // The nursery ends the processes of both runs a moment later.
     let is_left = (0..1_000).any(|_| {

@@ -179,6 +179,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
         process: BootRunner::new(
             blueprint.route.nursery(),
             container.memory_limit(is_executable),
+            io.context().get(),
             io.follows_boot_seed() || supervisor.as_ref().is_some_and(|it| it.seed_of_tests().is_some()),
         ),
         hosts,

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::{RealInputs, Scenario, with_real_inputs};
+use campaign::{ReadFiles, RealInputs, Scenario, with_real_inputs};
 use os::inputs::{Access, RealSettings};
 use sim::Io;
 
@@ -57,7 +57,7 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
         project: container.project.clone(),
         local_data: io.context().get::<RealFileWatch>().map(|watch| watch.tree.local_data.clone()).unwrap_or_default(),
         cases: container.cases.clone(),
-        reports_reads: is_executable && RealInputs::are_listed(),
+        reports_reads: is_executable && io.context().get_ref::<ReadFiles>().is_some(),
         reports_writes: is_executable && container.project.is_none(),
         image: None,
     }
@@ -65,7 +65,7 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
 
 pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
     let (path, is_new) = match access {
-        Access::Read(path) => return RealInputs::add(path),
+        Access::Read(path) => return io.context().get_ref::<ReadFiles>().map_or((), |files| files.add(path)),
         Access::Changed(path) => (path, false),
         Access::Created(path) => (path, true),
         Access::Withheld(path) => return local_data::announce(path.as_ref()),

@@ -23,23 +23,17 @@ pub(super) struct BootRecordings {
     newest: Mutex<Arc<Mutex<RecordingTree>>>,
 }
 
-impl Default for BootRecordings {
-    fn default() -> BootRecordings {
-        BootRecordings::new(Memo::budget())
-    }
-}
-
 impl BootRecordings {
-    fn new(budget: u64) -> BootRecordings {
+    pub(super) fn new(budget: u64) -> BootRecordings {
         BootRecordings { budget, newest: Mutex::new(RecordingTree::new(budget)) }
     }
 
-    pub(super) fn root(&self) -> RecordingCursor {
+    pub(super) fn root(&self, memo: Arc<Memo>) -> RecordingCursor {
         let mut newest = lock(&self.newest);
         if lock(&newest).is_full() {
             *newest = RecordingTree::new(self.budget);
         }
-        RecordingCursor { tree: Arc::clone(&newest), at: ROOT }
+        RecordingCursor { tree: Arc::clone(&newest), at: ROOT, memo }
     }
 }
 
@@ -85,9 +79,9 @@ impl Exchange {
     }
 
     /// Ends the run if a program is not deterministic. The run then repeats, and its memo shares nothing from then on.
-    pub(super) fn check(&self, encoded: &[u8]) {
+    pub(super) fn check(&self, encoded: &[u8], memo: &Memo) {
         if content_hash(encoded) != self.hash {
-            Memo::spoil();
+            memo.spoil();
             give_up("has answered the same messages in two ways", "find the difference with `twin`", "");
         }
     }
@@ -200,6 +194,8 @@ impl<S> CachedSnapshot<S> {
 
 /// The messages of a boot so far.
 pub(super) struct RecordingCursor {
+    /// The memo of the run, which holds the tree.
+    pub(super) memo: Arc<Memo>,
     tree: Arc<Mutex<RecordingTree>>,
     at: usize,
 }
@@ -235,7 +231,7 @@ impl RecordingCursor {
         // Another thread may have come first.
         self.at = match tree.child(self.at, message) {
             Some(known) => {
-                tree.nodes[known].exchange.check(encoded);
+                tree.nodes[known].exchange.check(encoded, &self.memo);
                 known
             }
             None => tree.add(self.at, exchange),
@@ -255,7 +251,7 @@ impl RecordingCursor {
     pub(super) fn keep(&self, process: &mut Process, cost: Duration) {
         let is_missing = |tree: &MutexGuard<'_, RecordingTree>| tree.snapshots.index(self.at).is_none();
         // Each seed needs all nodes. If they evicted each other, no seed would find any.
-        let taken = |tree: &RecordingTree| if Memo::is_search() { 0 } else { tree.snapshots.bytes };
+        let taken = |tree: &RecordingTree| if self.memo.is_search() { 0 } else { tree.snapshots.bytes };
         let bytes_max = Some(lock(&self.tree)).filter(is_missing).map(|tree| tree.room().saturating_sub(taken(&tree)));
         if let Some(snapshot) = bytes_max.and_then(|bytes_max| process.snapshot(bytes_max))
             && let Some(mut tree) = Some(lock(&self.tree)).filter(is_missing)
@@ -318,11 +314,15 @@ mod tests {
         let recordings = BootRecordings::new(20_000);
         let ended =
             Ended::Spins(os::code::Suspect { head: None, body: 0, is_periodic: true, is_alone: false, now_ns: 0 });
-        let mut position = recordings.root();
+        let mut position = recordings.root(Arc::default());
         record(&mut position, b"boot", 1);
         position.record_spin(b"tick", &ended);
         assert_eq!(
-            [recordings.root().find_spin(b"tick"), position.find_spin(b"tock"), position.find_spin(b"tick")],
+            [
+                recordings.root(Arc::default()).find_spin(b"tick"),
+                position.find_spin(b"tock"),
+                position.find_spin(b"tick")
+            ],
             [None, None, Some(ended)]
         );
     }
@@ -330,12 +330,12 @@ mod tests {
     #[test]
     fn full_tree_serves_its_boots_to_their_end_and_the_next_boot_records_anew() {
         let recordings = BootRecordings::new(20_000);
-        let (mut first, mut second) = (recordings.root(), recordings.root());
+        let (mut first, mut second) = (recordings.root(Arc::default()), recordings.root(Arc::default()));
         assert!(record(&mut first, b"boot", 1));
         lock(&first.tree).bytes = 10_000;
         assert!(!record(&mut first, b"tick", 2));
 
-        let mut next = recordings.root();
+        let mut next = recordings.root(Arc::default());
         assert_eq!(next.follow(b"boot"), None);
         assert!(record(&mut next, b"boot", 1));
         assert_eq!([b"boot", b"tick"].map(|it| second.follow(it).unwrap().monotonic_ns), [1, 2]);

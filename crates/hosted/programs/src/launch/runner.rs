@@ -4,6 +4,7 @@
 //! first new message, it resumes the last snapshot on that path, and replays the rest.
 
 use std::mem;
+use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::{Memo, Stopwatch};
@@ -28,6 +29,7 @@ pub(crate) struct BootMessage {
 pub(crate) struct BootRunner {
     nursery: &'static Nursery,
     memory_limit: Option<u64>,
+    memo: Option<Arc<Memo>>,
     /// It has had all messages so far.
     process: Option<Process>,
     /// None once a process has had it.
@@ -47,13 +49,19 @@ pub(crate) struct BootRunner {
 }
 
 impl BootRunner {
-    pub(crate) fn new(nursery: &'static Nursery, memory_limit: Option<u64>, is_warming_up: bool) -> BootRunner {
-        let recordings = Memo::current::<BootRecordings>().filter(|_| is_warming_up || Memo::is_search());
-        let position = recordings.map(|recordings| recordings.root());
+    pub(crate) fn new(
+        nursery: &'static Nursery,
+        memory_limit: Option<u64>,
+        memo: Option<Arc<Memo>>,
+        is_warming_up: bool,
+    ) -> BootRunner {
+        let shared = memo.as_ref().filter(|memo| is_warming_up || memo.is_search());
+        let position = shared.and_then(|memo| Some(memo.content(BootRecordings::new)?.root(Arc::clone(memo))));
         let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
         BootRunner {
             nursery,
             memory_limit,
+            memo,
             process,
             boot: None,
             received: Vec::new(),
@@ -93,8 +101,8 @@ impl BootRunner {
                 return Ok(answer);
             }
             position.find_spin(message).map_or(Ok(()), Err)?;
-            self.age = Memo::is_search().then(Stopwatch::start);
-            let is_long = self.catch_up().inspect_err(|_| Memo::spoil())?;
+            self.age = position.memo.is_search().then(Stopwatch::start);
+            let is_long = self.catch_up().inspect_err(|_| self.spoil_memo())?;
             wants_snapshot |= self.age.is_some() && is_long;
         }
         self.position.take_if(|_| !self.is_recorded);
@@ -102,33 +110,39 @@ impl BootRunner {
         {
             position.keep(process, self.age.map_or(Duration::ZERO, Stopwatch::elapsed));
         }
-        self.position.take_if(|_| ends_warm_up && !Memo::is_search());
+        self.position.take_if(|position| ends_warm_up && !position.memo.is_search());
 
         self.send(message).inspect_err(|ended| match ended.suspect() {
             Some(_) => self.position.iter().for_each(|position| position.record_spin(message, ended)),
             // Our snapshots may have called the OOM killer, or raised the measured memory. So the run repeats without them.
-            None => Memo::spoil(),
+            None => self.spoil_memo(),
         })?;
         let mut answer = postcard::from_bytes(&self.received).expect("the process sends an `Answer`");
-        self.position.take_if(|position| !Memo::records() || !position.record(message, &self.received, &mut answer));
+        self.position
+            .take_if(|position| !position.memo.records() || !position.record(message, &self.received, &mut answer));
         Ok(answer)
     }
 
     /// Starts a process that has had all messages so far. Returns whether their replay was worth a snapshot.
     fn catch_up(&mut self) -> Result<bool, Ended> {
-        let (resumed, missed) = self.position.as_ref().expect("only a recorded path needs no process").resume();
+        let position = self.position.as_ref().expect("only a recorded path needs no process");
+        let (memo, (resumed, missed)) = (Arc::clone(&position.memo), position.resume());
         self.boot.take_if(|_| resumed.is_some());
         self.process = Some(resumed.unwrap_or_else(|| boot(self.nursery)));
         // A snapshot saves only the replay. The forks of PostgreSQL alone can take as long as the bound.
         let started = Stopwatch::start();
         for exchange in missed.iter().rev() {
             self.send(&exchange.message).inspect_err(|_| self.process = None)?;
-            exchange.check(&self.received);
-            Memo::show_progress();
+            exchange.check(&self.received, &memo);
+            campaign::show_progress();
             campaign::halt_if_abandoned();
         }
         self.process = self.process.take().map(|process| process.with_memory_limit(self.memory_limit));
         Ok(missed.len() >= REPLAY_MIN || started.elapsed() >= REPLAY_TIME_MIN)
+    }
+
+    fn spoil_memo(&self) {
+        self.memo.iter().for_each(|memo| memo.spoil());
     }
 
     fn send(&mut self, message: &[u8]) -> Result<(), Ended> {

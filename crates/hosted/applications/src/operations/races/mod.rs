@@ -28,7 +28,7 @@ mod work;
 
 use std::sync::Arc;
 
-use campaign::{ErrorLog, JudgedRun, Memo, Reruns, ServerError, without_faults};
+use campaign::{ErrorLog, JudgedRun, Reruns, ServerError, without_faults};
 use fault_sweep::tally::{Doubt, OperationNews, PairReport, PairResult, PairTally, PairToOverlap};
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::{SharedTranscript, Transcript};
@@ -79,7 +79,7 @@ impl RaceJudge {
 
     pub(super) fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let Some(requests) = case.mode.overlap.as_deref() else { return self.propose(reruns, run) };
-        let (calm, examined) = reruns.share(false, || self.examine(case, requests, reruns))?;
+        let (calm, examined) = reruns.share(false, |reruns| self.examine(case, requests, reruns))?;
         match (case.learned.incident, reruns.constant::<ErrorLog>()) {
             (Some(awaited), errors) => {
                 let outcome = show(case, awaited, &examined, run)?;
@@ -136,16 +136,16 @@ impl RaceJudge {
         reruns: &Reruns<'_>,
     ) -> Result<(Arc<Calm>, Arc<Examined>), CaseError> {
         let (key, plain) = (without_learned(case), without_learned(&without_faults(&self.spec, case)));
-        let calm = self.calm.get_or_find(&plain, || {
-            let run = || ControlRun::new(&plain).with_requests().record::<SharedTranscript>(reruns);
+        let calm = self.calm.get_or_find(&plain, reruns, || {
+            let run = |reruns: &Reruns<'_>| ControlRun::new(&plain).with_requests().record::<SharedTranscript>(reruns);
             let (outcome, transcript) = reruns.share(true, run)?;
             Ok(Arc::new(Calm::new(plain.clone(), outcome, transcript.take())))
         })?;
         let search = Search { judge: self, reruns, calm: &calm };
         let find = if case.learned.incident.is_some() { Search::examine_stored } else { Search::examine };
         // A pair that the end of the campaign has cut short is still waiting.
-        let find = || Some(find(search, requests)).filter(|_| !Memo::is_run_void()).unwrap_or_default();
-        let examined = self.examined.get_or_find(&key, || Ok(Arc::new(find())))?;
+        let find = || Some(find(search, requests)).filter(|_| !reruns.are_void()).unwrap_or_default();
+        let examined = self.examined.get_or_find(&key, reruns, || Ok(Arc::new(find())))?;
         Ok((calm, examined))
     }
 }

@@ -129,7 +129,7 @@ impl<'a> Stage<'a> {
             (self.calm.hash, &self.needed, self.driver, logins, start, requests, hold, is_serial, is_later, horizon);
         self.judge.trials.get(&key).unwrap_or_else(|| {
             let trial = self.carry_out(schedule, horizon).map(Arc::new);
-            self.judge.trials.insert(&key, trial.clone());
+            self.judge.trials.insert(&key, trial.clone(), self.reruns.memo());
             trial
         })
     }
