@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::program::{Ended, command};
-use crate::sources::{Source, root, sources, without_comments, without_tests, words};
+use crate::sources::{Source, root, sources, without_comments, without_comments_or_strings, without_tests, words};
 
 /// The allowed dependencies of a crate. Each new crate needs a rule.
 struct Rule {
@@ -364,6 +364,37 @@ fn engine_code_names_no_protocol() {
         let code = without_comments(without_tests(&source.text));
         let found = words(&code).flat_map(parts).find(|part| OF_PROTOCOLS.contains(&part.as_str()));
         assert_eq!(found, None, "{}", source.path.display());
+    }
+}
+
+/// Words of the searches that test applications. The texts of `campaign` may have them, because it prints all advice and promises.
+const OF_APPLICATIONS: [&str; 9] =
+    ["flaky", "route", "routes", "rhythm", "rhythms", "http", "database", "sql", "pytest"];
+
+/// It reads the two requests in the mode of a stored case.
+const READER_OF_OVERLAPS: &str = "crates/campaign/src/corpus/search/tried.rs";
+
+#[test]
+fn campaign_code_names_no_route_database_or_flaky_test() {
+    for Source { path, text } in sources("crates/campaign/src").iter().filter(|it| !it.path.ends_with("tests.rs")) {
+        let code = without_comments_or_strings(without_tests(text));
+        let is_allowed = |part: &str| part == "route" && path.ends_with(READER_OF_OVERLAPS);
+        let found = words(&code).flat_map(parts).find(|it| OF_APPLICATIONS.contains(&it.as_str()) && !is_allowed(it));
+        assert_eq!(found, None, "{}: this belongs behind `Search`", path.display());
+    }
+}
+
+#[test]
+fn campaign_passes_nothing_to_a_run_in_a_thread_local() {
+    // These files keep facts about a thread itself, such as the time limit of its work.
+    let of_threads = ["check/unclaimed.rs", "environment/threads.rs", "environment/watchdog.rs", "runner/witness.rs"];
+    for Source { path, text } in sources("crates/campaign/src") {
+        let has_one = without_comments(&text).contains("thread_local!");
+        assert!(
+            !has_one || of_threads.iter().any(|it| path.ends_with(it)),
+            "{}: use the context of the run",
+            path.display()
+        );
     }
 }
 

@@ -38,15 +38,24 @@ pub fn files(directory: &str, extension: &str) -> Vec<PathBuf> {
 
 /// Removes the comments from Rust code. Strings stay as they are.
 pub fn without_comments(text: &str) -> String {
+    stripped(text, true)
+}
+
+/// Rust code without its comments and its string literals.
+pub fn without_comments_or_strings(text: &str) -> String {
+    stripped(text, false)
+}
+
+fn stripped(text: &str, keeps_strings: bool) -> String {
     let mut code = String::new();
     let mut rest = text;
     while let Some(first) = rest.chars().next() {
         let (kept, length) = match first {
             _ if rest.starts_with("//") => (false, rest.find('\n').unwrap_or(rest.len())),
             _ if rest.starts_with("/*") => (false, rest.find("*/").map_or(rest.len(), |end| end + 2)),
-            _ if rest.starts_with("r#\"") => (true, rest.find("\"#").map_or(rest.len(), |end| end + 2)),
+            _ if rest.starts_with("r#\"") => (keeps_strings, rest.find("\"#").map_or(rest.len(), |end| end + 2)),
             _ if rest.starts_with("'\"'") => (true, 3),
-            '"' => (true, string_length(rest)),
+            '"' => (keeps_strings, string_length(rest)),
             '/' | 'r' | '\'' => (true, 1),
             _ => (true, rest.find(['/', 'r', '\'', '"']).unwrap_or(rest.len())),
         };

@@ -1,7 +1,7 @@
 //! The interface of a search: a strategy that proposes further cases between the seeds of a campaign, and learns from their runs.
 //!
 //! A campaign runs, shrinks, stores and reports a proposed case like that of a seed. It calls a [`Planner`] in the order of the runs,
-//! so neither the clock nor the number of jobs changes what a search proposes.
+//! so neither the clock nor the number of jobs changes what a search proposes. A search adds to the report through its [`Tally`].
 
 use std::sync::Arc;
 
