@@ -1,11 +1,11 @@
 //! Migrates the signature that each failing incident had up to release 4bed1c3e. Today a race is `sim::race`.
+//!
+//! The files of those releases have the kind of the incident beside the signature, as its identity.
 
 use serde_json::Value;
 
 use crate::errors::{IncidentKind, Severity};
-
-/// The files of those releases have the kind of the incident beside it, as its identity.
-pub(super) const OLD_SIGNATURE: &str = "sim::incident";
+use crate::stored::OLD_SIGNATURE;
 
 /// Whether the text of a case or a report may need this migration.
 pub(crate) fn is_needed_in(text: &str) -> bool {

@@ -3,13 +3,12 @@
 use sim::{End, Outcome};
 
 use super::known::shows_another;
-use super::renamed::OLD_SIGNATURE;
 use super::search::records_failure;
 use crate::errors::Severity;
 use crate::run::failure::accepted;
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::Scenario;
-use crate::stored::{Expect, StoredCase};
+use crate::stored::{Expect, StoredCase, marks};
 
 /// The result of a stored case's own run.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,13 +58,7 @@ pub(crate) fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outc
     match &stored.expect {
         _ if Severity::of(violation) == Severity::Listed => CaseStatus::AsExpected { known: false },
         Expect::Signature(expected) if *expected == violation.signature => CaseStatus::AsExpected { known: false },
-        Expect::Known { known, .. } if *known == violation.signature && !shows_another(stored, violation) => {
-            CaseStatus::AsExpected { known: true }
-        }
-        // A file without `found` does not tell the kind of its incident, so its signature is not migrated.
-        Expect::Known { known, .. }
-            if known == OLD_SIGNATURE && matches!(violation.claim, sim::Claim::Incident { .. }) =>
-        {
+        Expect::Known { known, .. } if marks(known, violation) && !shows_another(stored, violation) => {
             CaseStatus::AsExpected { known: true }
         }
         _ if accepted(scenario, &stored.case, stored.swept_fault, outcome).is_some() => {

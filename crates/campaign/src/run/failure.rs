@@ -18,7 +18,7 @@ use crate::figure::Figures;
 use crate::parts::{FailedParts, PartId, Parts};
 use crate::promise;
 use crate::scenario::{DIVERGENCE, Scenario};
-use crate::stored::{Expect, StoredCase};
+use crate::stored::{Expect, StoredCase, marks};
 use crate::triage::{self, Acceptance, FailedRunKey, FailureKey, GroupKey, Similarity, SuspectedFaults, SweptFault};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
@@ -387,7 +387,9 @@ fn expected(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Expe
     let Some(violation) = outcome.violation() else { return Expect::Pass };
     match &stored.expect {
         // Keep the mark of a known failure, or the case would count as a regression.
-        Expect::Known { known, .. } if *known == violation.signature => stored.expect.clone(),
+        Expect::Known { known, finding } if marks(known, violation) => {
+            Expect::Known { known: violation.signature.clone(), finding: finding.clone() }
+        }
         _ => scenario.expected.must_fail.map_or(Expect::Pass, |signature| Expect::Signature(signature.into())),
     }
 }

@@ -101,6 +101,14 @@ pub enum Expect {
     },
 }
 
+/// The signature of each failing incident up to release 4bed1c3e. Only a file with `found` tells the kind, which its migration needs.
+pub(crate) const OLD_SIGNATURE: &str = "sim::incident";
+
+/// Whether the signature in the mark of a known failure stands for this finding.
+pub(crate) fn marks(known: &str, finding: &sim::Finding) -> bool {
+    known == finding.signature || (known == OLD_SIGNATURE && matches!(finding.claim, sim::Claim::Incident { .. }))
+}
+
 impl Expect {
     /// Returns the document of a known failure.
     pub fn finding(&self) -> Option<&str> {
