@@ -10,8 +10,9 @@ const OF_TESTS: [&str; 4] = ["--suite", "--command", "--filter", "--migrate"];
 /// directory as if it were a password.
 pub(super) fn variables() -> impl Iterator<Item = (String, String)> {
     let all = env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
-    let is_public =
-        |name: &str| ["SIM_", "CARGO_PKG_", "NEXTEST_BINARY_"].iter().any(|prefix| name.starts_with(prefix));
+    let is_public = |name: &str| {
+        ["SIM_", "SQUALL_HANDOVER", "CARGO_PKG_", "NEXTEST_BINARY_"].iter().any(|prefix| name.starts_with(prefix))
+    };
     all.filter(move |(name, _)| !is_public(name) && !["PWD", "OLDPWD"].contains(&name.as_str()))
 }
 
