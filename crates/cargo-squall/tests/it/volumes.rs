@@ -384,7 +384,7 @@ fn volumes_and_data_folders_are_on_a_second_device() {
     let folder =
         project(&format!("services: {{ a: {{ image: db, volumes: [/data], command: [': > /data/new; {show}'] }} }}"));
     // A scenario may rename a file into its folder, which `mv` would hide by a copy.
-    let script = format!(": > /tmp/new; ln /tmp/new /data && {show}");
+    let script = format!("new=$(mktemp); ln $new /data/new && {show}");
     folder.write("s.toml", format!("nodes.db = {{ command = ['sh', '-c', '{script}'], folders = ['/data'] }}"));
     for ended in [squall(&folder, "run"), folder.run("squall run s.toml")] {
         ended.shows(0, "| 65024 65040 65040\n").shows(0, "| /dev/vdb /data ext4 rw,relatime 0 0\n");
