@@ -94,6 +94,9 @@
 //! | `logs` | the lines that the processes of one run print |
 //! | `run` | one run: its inputs, its incidents, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
+//! | `request` | what a campaign asks of the judges and the hosted programs of a run |
+//! | `visit` | the command that runs inside of a node at a halt |
+//! | `last_lines` | the end of the output of a first run |
 //! | `search` | the interface of a strategy that proposes further cases |
 //! | `tally` | what a search adds to a report |
 //! | `table` | a table of graded results |
@@ -101,7 +104,6 @@
 //! | `points` | what such a search has tried |
 //! | `errors` | the errors of the servers in one run |
 //! | `parts` | runs whose independent parts fail separately |
-//! | `annex` | a value that only its search reads |
 //! | `stored` | a case with its expected result and its origin |
 //! | `real_inputs` | the real files on which runs depend |
 //! | `health_check` | the table of health checks |
@@ -111,6 +113,7 @@
 //! | `memo` | the snapshots and recordings that runs share |
 //! | `environment` | variables, files, wall time |
 //! | `figure` | the parts of an explanation that a page draws |
+//! | `text` | the output of a program as plain text |
 //! | `inert` | text that the runner of a CI job does not take for a command |
 //! | `secrets` | text without passwords and tokens |
 //! | `template` | a line without its numbers, times and ids |
@@ -121,7 +124,6 @@
 #[macro_use]
 mod inert;
 
-mod annex;
 mod check;
 #[cfg(feature = "cli")]
 pub mod cli;
@@ -137,6 +139,7 @@ pub mod figure;
 mod first_run;
 mod halt;
 mod health_check;
+mod last_lines;
 mod logs;
 mod memo;
 pub mod parts;
@@ -146,6 +149,7 @@ mod promise;
 mod quantity;
 mod real_inputs;
 mod report;
+mod request;
 mod rows;
 mod run;
 mod runner;
@@ -157,10 +161,11 @@ mod story;
 pub mod table;
 pub mod tally;
 mod template;
+mod text;
 mod triage;
 mod view;
+mod visit;
 
-pub use annex::Annex;
 pub use check::{CheckError, SeedRun, skip_test};
 pub use corpus::{Unreadable, read as read_case};
 pub use environment::date::{WrongDate, parse as parse_date, resolve as resolve_date};
@@ -176,11 +181,10 @@ pub use errors::{
 pub use exit::Exit;
 pub use expected::Expected;
 pub use fields::Fields;
-pub use first_run::{LastLines, first_run};
-pub use halt::Visit;
+pub use first_run::first_run;
 pub use health_check::HealthCheck;
 pub use inert::inert;
-pub use logs::{plain, template as line_template};
+pub use last_lines::LastLines;
 pub use memo::Memo;
 pub use points::{SweptPoint, UntestedValues};
 pub use quantity::{Span, counted, in_words};
@@ -189,10 +193,9 @@ pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
     Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,
 };
+pub use request::RunRequest;
 pub use rows::Rows;
-pub use run::{
-    Failure, FailureClass, ForReport, RunError, SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, boots, refuse_mistake,
-};
+pub use run::{Failure, FailureClass, RunError, SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, boots, refuse_mistake};
 pub use runner::{Campaign, Shard};
 pub use scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
 pub use scenario::command::{with_command, with_other_commands};
@@ -208,4 +211,6 @@ pub use secrets::{
 };
 pub use stored::{CASE_FORMAT, Expect, Found, RealFiles, StoredCase, TestCommand};
 pub use story::Clues;
+pub use text::{plain, template as line_template};
 pub use triage::{Acceptance, SweptFault};
+pub use visit::Visit;

@@ -5,12 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use sim::RunContext;
-
 use crate::environment::{Settings, is_abandoned};
 
 /// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
-/// A run finds its memo in its context.
 ///
 /// A run that confirms a result does not use that of the search, so it still notices a program that is not deterministic.
 #[derive(Clone)]
@@ -89,11 +86,6 @@ impl Memo {
     pub fn run<T>(&self, mut run: impl FnMut(Option<&Memo>) -> T) -> T {
         let with_memo = (!self.is_spoilt()).then(|| run(Some(self)));
         with_memo.filter(|_| !self.is_spoilt()).unwrap_or_else(|| run(None))
-    }
-
-    /// Lets the processes of a run find it.
-    pub(crate) fn add_to(&self, context: &mut RunContext) {
-        context.insert(Arc::new(self.clone()));
     }
 
     /// Returns its content. The first caller chooses the type, and creates it from the number of bytes that it may have.

@@ -4,9 +4,8 @@
 //! failure counts only if some seed passes that part.
 
 use sim::labels::PASSED_LABEL;
-use sim::{Case, End, Finding, Outcome};
+use sim::{Annex, Case, End, Finding, Outcome};
 
-use crate::annex::Annex;
 use crate::figure::Figures;
 use crate::stored::StoredCase;
 
@@ -64,9 +63,6 @@ pub struct SmallCase {
     /// The number of those that the case has.
     pub faults: usize,
 }
-
-/// The constant that ends a run at the result of its case's part, even if that has failed.
-pub struct EndsAtResult;
 
 impl PartId {
     /// Stands for a failure that belongs to no single part, such as a crash of the program that runs them.

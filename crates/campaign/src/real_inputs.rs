@@ -10,7 +10,7 @@ pub const TIMED_BITS: u32 = 24;
 /// Marks a fingerprint whose bits above [`TIMED_BITS`] depend on the content alone.
 pub const CONTENT_MARK: u64 = 1 << 48;
 
-/// The constant of a run that lists the real files which it reads.
+/// Lists the real files that a run reads.
 #[derive(Default)]
 pub struct ReadFiles(Mutex<BTreeSet<String>>);
 

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use crate::logs::plain;
+use crate::text::plain;
 
 /// What the first words of a row mean to the reader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -7,9 +7,8 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 use sim::sweep::{PointLog, Sweeps};
-use sim::{Action, Case, Expansion, Outcome, Seed, Spec, Time};
+use sim::{Action, Annex, Case, Expansion, Outcome, Seed, Spec, Time};
 
-use crate::annex::Annex;
 use crate::errors::ServerError;
 use crate::parts::Parts;
 use crate::points::{SweptPoint, UntestedValues};

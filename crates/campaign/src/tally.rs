@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::annex::Annex;
+use sim::Annex;
+
 use crate::fields::Fields;
 use crate::health_check::HealthCheck;
 

@@ -154,6 +154,7 @@ pub use case::upgrades::{Rollback, Versions};
 pub use case::variant::is_disturbance;
 pub use case::{knobs, labels};
 pub use engine::closures::{EachFact, NodeProperty, Statement};
+pub use engine::context::RunContext;
 pub use engine::disk::File;
 pub use engine::halt::{HALTED, Halt};
 pub use engine::learning::repeat_with_loop;
@@ -163,21 +164,20 @@ pub use engine::panics::{
     DEADLOCK, NOT_SIMULATED, SANITIZER, fail_by_deadlock, fail_by_sanitizer, fail_with, halt, keeps_backtrace,
     not_simulated, panic_from, refuse,
 };
-pub use engine::probe::{Probe, StrikeListener};
+pub use engine::probe::Probe;
 pub use engine::process::caller::{CallReply, Caller};
 pub use engine::process::journal::{Found, Journal, Tail};
 pub use engine::process::{
     Actor, ActorIo, Idle, Io, MessageOf, Process, Signal, Stop, assume_atomic_sectors, assume_ext4, delay_restart,
     end_disk_excuse, file_system, renew_disk, set_grace, set_unserved,
 };
-pub use engine::relay::LiveTrace;
 pub use engine::run::RunOptions;
 pub use engine::script::{InFlight, Script, ScriptedCall};
 pub use engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
 pub use engine::system::{System, Types};
 pub use engine::timers::Timers;
 pub use engine::world::fault::NamedMessage;
-pub use engine::world::{AwaitedClients, Pending, World};
+pub use engine::world::{Pending, World};
 pub use event::debug_text::abridged_state;
 pub use event::{
     Caption, Causes, ClockEvent, Death, DiskEvent, Event, FileFate, FileNames, Handling, Input, LiveEvent, Loss,
@@ -188,27 +188,27 @@ pub use judge::boxed::{BoxedChecks, BoxedSurvival};
 pub use judge::caveats::{Caveats, Gap, Obstacle};
 pub use judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp, Witness};
 pub use judge::claim::{Claim, Identity, Mistake, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
-pub use judge::context::{RunContext, RunState};
 pub use judge::finding::{Class, Finding, ServerCauses, ServiceError};
 pub use judge::property::{BrokenProperty, Checks, Evaluated, LivenessProperty, Property, Recovery};
+pub use judge::shared::{RunState, Shared};
 pub use judge::steady::Steady;
 pub use judge::survival::{
     AllReturn, Damage, DurableMajority, MajorityReturns, NodeDamage, Permission, Recoverable, Service, StaticMajority,
     Strike, Survival,
 };
 pub use vocabulary::{
-    Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId, Payload,
-    Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, SegmentKind, Status, Time, content_hash,
+    Annex, Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId,
+    Payload, Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, SegmentKind, Status, Time, content_hash,
     hash_printed, interned, is_of_engine, mix, property_of, sample,
 };
 
 /// The parts of a protocol test that its builder puts together.
 pub mod protocol {
-    pub use crate::engine::process::caller::{Calling, FinalCallCount};
-    pub use crate::engine::process::config::Configs;
-    pub use crate::engine::process::kinds::{Either, FirstNumbers};
+    pub use crate::engine::configs::Configs;
+    pub use crate::engine::context::Explicit;
+    pub use crate::engine::process::caller::Calling;
+    pub use crate::engine::process::kinds::Either;
     pub use crate::engine::script::ScriptFn;
-    pub use crate::engine::world::warnings::Explicit;
     pub use crate::judge::calls::{AnyCalls, AnyValue, CallChecks, FinalCalls};
 }
 
@@ -236,7 +236,8 @@ pub mod explaining {
 
 /// The files that several processes share.
 pub mod sharing {
-    pub use crate::engine::process::sharing::{SharedFile, SharedFiles, publish, wake};
+    pub use crate::engine::context::SharedFile;
+    pub use crate::engine::process::sharing::{publish, wake};
 }
 
 /// The points of a run, and the variants that strike them.

@@ -2,10 +2,9 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
-use std::sync::Arc;
 use std::{env, fs, thread};
 
-use sim::{End, Expansion, Faults, Hex, LiveTrace, Record, RunOptions};
+use sim::{End, Expansion, Faults, Hex, Record, RunOptions};
 use squall_async::{AllReturn, Fault, Group, Item, Program, Setup, Target, Time, cluster, executable};
 
 use crate::run::{self, Run, calmly};
@@ -104,7 +103,7 @@ fn a_busy_process_moves_to_the_process_of_its_node_and_keeps_its_memory() {
     let name = format!("moved{}", process::id());
     let words = [name.clone(), "waits".into()];
     let program = executable("moved", scratch("moved")).nodes(1..=1).setup(move |_| Setup::new().args(&words));
-    let scenario = program.without_choices().build().with_constant(Arc::new(LiveTrace));
+    let scenario = program.without_choices().build().with_context(|context| context.is_live = true);
     let mut threads = Vec::new();
     let mut look = |record: &Record| {
         if format!("{:?}", record.what).contains("hidden 1") {

@@ -7,13 +7,13 @@ use sim::{Case, End, Expansion, FileNames, Hex, Outcome, Record};
 
 use crate::environment::{STEP_LIMIT, Settings, Watchdog};
 use crate::inert::inert;
-use crate::logs::plain;
 use crate::pipeline::{Unfit, catches_panics};
 use crate::run::needs::Needs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, Runs};
 use crate::scenario::Scenario;
 use crate::story::{FailureReport, ReplayCommand};
+use crate::text::plain;
 
 /// The run of one seed, from [`Scenario::run_seed`].
 #[derive(Clone, Debug)]

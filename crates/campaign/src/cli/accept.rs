@@ -3,8 +3,6 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use sim::Wording;
-
 use super::args::Accept;
 use super::{CommandResult, Context, Error, Exit};
 use crate::corpus::search::{PassedCase, Verdict};
@@ -14,12 +12,12 @@ use crate::environment::file;
 use crate::environment::wall::Stopwatch;
 use crate::expected::Expected;
 use crate::health_check::HealthCheck;
-use crate::logs::plain;
 use crate::report::Warning;
 use crate::run::{Failure, Runs};
 use crate::scenario::Scenario;
 use crate::secrets::masked;
 use crate::stored::Expect;
+use crate::text::plain;
 
 impl Context<'_> {
     pub(super) fn accept(&self, arguments: &Accept) -> CommandResult {
@@ -123,7 +121,7 @@ impl Context<'_> {
             _ => unused(&default),
         };
         corpus::write(&file, &stored).map_err(|error| Error::io(&file, error))?;
-        let hosts = self.scenario(&stored.case.scenario)?.constant::<Wording>().unwrap_or_default();
+        let hosts = &self.scenario(&stored.case.scenario)?.context().wording;
         let finding = hosts.explanation(&failure.finding.message());
         let finding = finding.lines().next().unwrap_or_default();
         print_line!("{}", plain(&format!("accepted {}: {finding}", self.place.shown(&file).display())));

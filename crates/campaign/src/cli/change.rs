@@ -13,8 +13,8 @@ use super::error::{ChangeError, Error};
 use super::values::fault_kind;
 use crate::environment::shell_quoted;
 use crate::expected::Expected;
-use crate::logs::plain;
 use crate::run::Runs;
+use crate::text::plain;
 
 const REPETITIONS_MAX: u32 = 1_000;
 

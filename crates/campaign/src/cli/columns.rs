@@ -4,8 +4,8 @@ use std::io::{self, Write};
 
 use sim::{Case, Event, FileNames, NodeId, ProcessEvent, Record};
 
-use crate::logs::plain;
 use crate::secrets::without_values;
+use crate::text::plain;
 
 /// Writes records as lines of a diagram.
 pub(super) struct Columns {

@@ -12,9 +12,9 @@ use super::args::WhichCase;
 use super::values::moment;
 use super::{Error, Exit, Program, context};
 use crate::expected::Expected;
-use crate::halt::Visit;
 use crate::run::Runs;
 use crate::scenario::Scenario;
+use crate::visit::Visit;
 
 /// The virtual time for a command. `tail -f` would never end.
 const TIME_MAX: Duration = Duration::from_secs(60);

@@ -17,7 +17,7 @@ use crate::environment::wall::Stopwatch;
 use crate::environment::{date, shell_quoted};
 use crate::errors::{RunErrors, ServerError};
 use crate::export::Export;
-use crate::logs::{LogFiles, plain};
+use crate::logs::LogFiles;
 use crate::pipeline::incidents::LISTED_MAX;
 use crate::run::failure::with_results;
 use crate::run::{Failure, RunError, Runs};
@@ -25,6 +25,7 @@ use crate::scenario::Scenario;
 use crate::secrets;
 use crate::stored::{Found, StoredCase};
 use crate::story::{FailureReport, ReplayCommand};
+use crate::text::plain;
 
 /// A longer plan in a file comes from a seed.
 const WRITTEN_MAX: usize = 10;

@@ -13,9 +13,10 @@ use super::columns::Columns;
 use crate::environment::threads::spawn_in;
 use crate::errors::RunErrors;
 use crate::inert::inert_json;
-use crate::logs::{LogFiles, plain};
+use crate::logs::LogFiles;
 use crate::run::{RunError, Runs};
 use crate::secrets::{json_without_values, without_values};
+use crate::text::plain;
 
 /// The format number of `--trace jsonl`.
 const TRACE_FORMAT: u32 = 1;

@@ -7,9 +7,9 @@ use sim::{Event, FileNames, Record, RunOptions};
 use super::args::Why;
 use super::progress::interruption;
 use super::{CommandResult, Context, Error, Exit, in_time, jobs};
-use crate::logs::plain;
 use crate::run::Runs;
 use crate::run::branches::{Branches, Likelihood, Rate, Search};
+use crate::text::plain;
 
 /// The width of the longest bar.
 const BAR: u64 = 40;

@@ -12,12 +12,11 @@ use std::mem;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use sim::{Claim, End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
+use sim::{Annex, Claim, End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
 pub(crate) use self::verdict::{BaselineErrors, doubt_spin};
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
-use crate::annex::Annex;
 use crate::figure::Figures;
 use crate::parts::FailedParts;
 
@@ -146,7 +145,7 @@ pub struct Verdicts {
     pub annex: Annex,
 }
 
-/// The constant in the context of a run that receives its errors.
+/// Receives the errors of one run.
 #[derive(Default)]
 pub struct ErrorLog(Mutex<RunErrors>);
 

@@ -9,9 +9,9 @@ use std::path::PathBuf;
 use explain::NodeNames;
 use sim::{Event, NodeId, ProcessEvent, Record, Remark};
 
-use super::text::plain;
 use crate::environment::outputs::Form;
 use crate::secrets::without_values;
+use crate::text::plain;
 
 /// Writes the output of each process over all its boots, as the run goes.
 pub(crate) struct LogFiles {

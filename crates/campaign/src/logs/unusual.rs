@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use sim::{Case, End, NodeId, Record, Remark, RunOptions, Time};
 
-use super::template;
-use super::text::plain;
 use crate::errors::{RunErrors, without_faults};
 use crate::run::Runs;
+use crate::text::plain;
+use crate::text::template;
 
 /// The lines of a run, by template.
 #[derive(Default)]

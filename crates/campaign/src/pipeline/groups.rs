@@ -6,11 +6,11 @@ use sim::Wording;
 
 use super::{HandledFailure, Standing};
 use crate::environment::Place;
-use crate::logs::plain;
 use crate::rows::Rows;
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::story::{ShortReport, action};
+use crate::text::plain;
 use crate::triage::{FURTHER_MAX, TriggerClass};
 
 /// A line lists the faults of a case that has at most this many.

@@ -11,11 +11,11 @@ use super::Pipeline;
 use crate::corpus;
 use crate::environment::{Place, unless_interrupted, within};
 use crate::errors::{BaselineErrors, IncidentKind, ServerError, Severity};
-use crate::logs::plain;
 use crate::report::Report;
 use crate::report::incidents::{Control, Incidents, Seen, within_quota};
 use crate::run::Runs;
 use crate::scenario::Scenario;
+use crate::text::plain;
 
 /// The number of incidents that a summary lists.
 pub(crate) const LISTED_MAX: usize = 5;

@@ -9,11 +9,11 @@ use sim::Digest;
 use super::Pipeline;
 use crate::corpus;
 use crate::environment::unless_interrupted;
-use crate::logs::plain;
 use crate::run::Failure;
 use crate::run::failure::Rerun;
 use crate::run::shrinking::ShrinkLimits;
 use crate::scenario::Scenario;
+use crate::text::plain;
 
 /// The part that was explained while the seeds ran.
 #[derive(Default)]

@@ -5,8 +5,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use sim::Seed;
 use sim::sweep::Sweeps;
-use sim::{Seed, Wording};
 
 use super::forecast::Forecast;
 use super::lines::found_line;
@@ -15,12 +15,12 @@ use super::{Findings, Pipeline, Rules, share};
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
 use crate::health_check::HealthCheck;
-use crate::logs::plain;
 use crate::quantity::{Quantity, Span, in_words};
 use crate::report::{Report, Warning};
 use crate::run::Failure;
 use crate::runner::{Campaign, Control};
 use crate::scenario::{CoverageGoal, Scenario};
+use crate::text::plain;
 use crate::triage::ALIKE_MAX;
 
 /// What the user has said about the sweep.
@@ -97,7 +97,7 @@ impl Pipeline<'_> {
             let mut line = found_line(failure, case);
             // Its report waits for the end of the campaign.
             if failure.is_of_automatic_checks() {
-                let wording = scenario.constant::<Wording>().unwrap_or_default();
+                let wording = &scenario.context().wording;
                 line += &format!("\n  {}", plain(&wording.explanation(&failure.finding.message())));
             } else if !announced.lock().expect("no holder panics").insert(failure.finding.signature.clone())
                 && failure.part().is_none()

@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sim::{Digest, End, Expansion, FaultKind, Hex, Outcome, Seed, UNANSWERED, mix};
+use sim::{Annex, Digest, End, Expansion, FaultKind, Hex, Outcome, Seed, UNANSWERED, mix};
 
 pub use self::behaviours::Behaviours;
 use self::coverage::Coverage;
@@ -41,7 +41,6 @@ pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
 pub use self::warning::Warning;
-use crate::annex::Annex;
 use crate::health_check::HealthCheck;
 use crate::run::Failure;
 use crate::scenario::Scenario;

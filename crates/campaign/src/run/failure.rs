@@ -5,12 +5,11 @@ use std::time::Duration;
 
 use sim::labels::is_reserved;
 use sim::{
-    Case, Claim, Class, Digest, FaultKind, Finding, Identity, Item, ItemOutcome, Outcome, Record, RunOptions, Seed,
-    Time, is_hosted,
+    Annex, Case, Claim, Class, Digest, FaultKind, Finding, Identity, Item, ItemOutcome, Outcome, Record, RunOptions,
+    Seed, Time, is_hosted,
 };
 
 use super::{RunError, Runs};
-use crate::annex::Annex;
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::errors::{IncidentKind, RunErrors, ServerError, Severity};

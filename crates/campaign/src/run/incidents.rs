@@ -9,7 +9,7 @@ use crate::scenario::Scenario;
 impl Scenario {
     /// Returns the further kinds of incident that it fails on.
     pub(crate) fn fail_on(&self) -> &[IncidentKind] {
-        self.incident_rules.as_ref().map_or(&[], |rules| &rules.fail_on)
+        self.incident_rules().map_or(&[], |rules| &rules.fail_on)
     }
 
     /// Returns those of them that only the sweep finds.
@@ -20,7 +20,7 @@ impl Scenario {
     /// Whether a pattern or a stored case accepts an incident.
     pub(crate) fn knows_incident(&self, error: &ServerError, outcome: &Outcome) -> bool {
         self.case_accepting(error.key, &error.aliases).is_some()
-            || self.incident_rules.as_ref().is_some_and(|rules| (rules.is_known)(error, outcome))
+            || self.incident_rules().is_some_and(|rules| (rules.is_known)(error, outcome))
     }
 }
 
@@ -57,7 +57,7 @@ impl Runs<'_> {
         passed: (Outcome, RunErrors),
     ) -> Result<(Outcome, RunErrors), RunError> {
         let (outcome, errors) = &passed;
-        let Some(rules) = self.scenario.incident_rules.as_deref() else { return Ok(passed) };
+        let Some(rules) = self.scenario.incident_rules() else { return Ok(passed) };
         let mut due = errors.incidents(self.scenario, case, outcome);
         let first_fault = first_fault(self.scenario.spec(), case, outcome);
         let is_known = |error| self.scenario.knows_incident(error, outcome);

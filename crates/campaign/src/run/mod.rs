@@ -17,8 +17,6 @@ use std::num::NonZeroU64;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
 
-#[cfg(feature = "cli")]
-use sim::LiveTrace;
 use sim::file_system::ShowDisk;
 use sim::sweep::PointLog;
 use sim::{
@@ -33,6 +31,7 @@ use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::errors::{ErrorLog, RunErrors, doubt_spin, first_fault};
 use crate::memo::Memo;
 use crate::real_inputs::ReadFiles;
+use crate::request::RunRequest;
 use crate::scenario::Scenario;
 use crate::stored::StoredCase;
 use crate::triage::SweptFault;
@@ -64,9 +63,6 @@ pub enum RunError {
     #[error("a bug of the harness: {0}")]
     Bug(String),
 }
-
-/// The constant in the context of a run whose trace has decoded messages. Other traces keep the bytes, because users have snapshots of them.
-pub struct ForReport;
 
 impl RunError {
     /// Whether the user can fix it in the test or the scenario file.
@@ -102,7 +98,7 @@ impl<'a> Runs<'a> {
         self.run_with(case, RunOptions { trace: Some(trace), ..RunOptions::default() })
     }
 
-    /// Runs a case with a [live](LiveTrace) trace.
+    /// Runs a case with a [live](RunContext::is_live) trace.
     #[cfg(feature = "cli")]
     pub(crate) fn run_live(
         &self,
@@ -110,7 +106,7 @@ impl<'a> Runs<'a> {
         trace: &mut dyn FnMut(&Record),
     ) -> Result<(Outcome, RunErrors), RunError> {
         let options = RunOptions { trace: Some(trace), ..RunOptions::default() };
-        self.run_judged(case, options, &|context| context.insert(Arc::new(LiveTrace)))
+        self.run_judged(case, options, &|context| context.is_live = true)
     }
 
     /// Runs a case, whose points go to a log.
@@ -119,7 +115,7 @@ impl<'a> Runs<'a> {
         case: &Case,
         log: &Arc<PointLog>,
     ) -> Result<(Outcome, RunErrors), RunError> {
-        self.run_judged(case, RunOptions::default(), &|context| context.insert(Arc::clone(log)))
+        self.run_judged(case, RunOptions::default(), &|context| context.point_log = Some(Arc::clone(log)))
     }
 
     /// Runs a case with a trace, and the states of its nodes go to a log.
@@ -130,18 +126,18 @@ impl<'a> Runs<'a> {
         log: &Arc<StateLog>,
     ) -> Result<(Outcome, RunErrors), RunError> {
         self.run_judged(case, options, &|context| {
-            context.insert(Arc::clone(log));
-            context.insert(Arc::new(ForReport));
+            context.state_log = Some(Arc::clone(log));
+            RunRequest::edit(&mut context.shared).is_for_report = true;
         })
     }
 
-    /// Runs a case whose trace, if it has one, is [for a report](ForReport).
+    /// Runs a case whose trace, if it has one, is [for a report](RunRequest::is_for_report).
     pub(crate) fn run_for_report(
         &self,
         case: &Case,
         options: RunOptions<'_>,
     ) -> Result<(Outcome, RunErrors), RunError> {
-        self.run_judged(case, options, &|context| context.insert(Arc::new(ForReport)))
+        self.run_judged(case, options, &|context| RunRequest::edit(&mut context.shared).is_for_report = true)
     }
 
     /// Runs a case, and also returns its trace.
@@ -201,9 +197,9 @@ impl<'a> Runs<'a> {
         &self,
         case: &Case,
         options: RunOptions<'_>,
-        add_constants: &dyn Fn(&mut RunContext),
+        edit: &dyn Fn(&mut RunContext),
     ) -> Result<(Outcome, RunErrors), RunError> {
-        let (outcome, errors) = self.run_watched(case, options, None, add_constants)?;
+        let (outcome, errors) = self.run_watched(case, options, None, edit)?;
         let outcome = self.unless_at_limit(case, outcome)?;
         // A known failure must not hide a finding that precedes it.
         let is_known = || {
@@ -262,7 +258,7 @@ impl<'a> Runs<'a> {
         case: &Case,
         options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
-        add_constants: &dyn Fn(&mut RunContext),
+        edit: &dyn Fn(&mut RunContext),
     ) -> Result<(Outcome, RunErrors), RunError> {
         let RunOptions { fates, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
@@ -270,17 +266,17 @@ impl<'a> Runs<'a> {
         let pulse = watch.as_ref().map(|watch| &watch.signs.pulse);
         let log = is_hosted(self.scenario.spec()).then(Arc::<ErrorLog>::default);
         let add = |context: &mut RunContext| {
-            log.iter().for_each(|log| context.insert(Arc::clone(log)));
-            watch.iter().for_each(|watch| context.insert(Arc::clone(&watch.signs.probe)));
-            self.memo.iter().for_each(|memo| memo.add_to(context));
-            self.read_files.iter().for_each(|files| context.insert(Arc::clone(files)));
-            add_constants(context);
+            context.probe = watch.as_ref().map(|watch| Arc::clone(&watch.signs.probe));
+            let request = RunRequest::edit(&mut context.shared);
+            (request.errors, request.read_files) = (log.clone(), self.read_files.cloned());
+            request.memo = self.memo.cloned();
+            edit(context);
         };
         // A `&mut dyn` can be cast to a shorter lifetime, but an `Option` of one cannot.
         let trace = options.trace.map(|trace| trace as &mut dyn FnMut(&Record));
         let mut options = RunOptions { trace, pulse, fates, until_heal, backtrace, break_at };
         // The engine catches panics of hosted code, so a panic here is a bug of the harness.
-        let run = AssertUnwindSafe(|| self.scenario.run_with_constants(add, case, &mut options, show));
+        let run = AssertUnwindSafe(|| self.scenario.run_with_context(add, case, &mut options, show));
         let outcome = panic::catch_unwind(run).map_err(RunError::of_panic)?;
         let mut outcome = outcome.map_err(RunError::Case)?;
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
@@ -320,10 +316,10 @@ mod tests {
     use std::sync::atomic::AtomicBool;
     use std::sync::{Arc, Mutex};
 
-    use sim::{Checker, Checks, Event, Expansion, Flaw, Hex, Judgement, Observed, PlanEvent, RunContext, Time};
+    use sim::{Checker, Checks, Event, Expansion, Flaw, Hex, Judgement, Observed, PlanEvent, Shared, Time};
 
     use crate::environment::{STEP_LIMIT, Watchdog};
-    use crate::memo::Memo;
+    use crate::request::RunRequest;
     use crate::run::branches::{Branches, Search};
     use crate::run::shrinking::ShrinkLimits;
     use crate::run::{Failure, Runs, Shrinking};
@@ -341,8 +337,8 @@ mod tests {
     }
 
     impl Checks<Silence> for Spy {
-        fn share_state(&self, context: &mut RunContext) {
-            self.0.lock().unwrap().push(context.get::<Memo>().is_some());
+        fn share_state(&self, shared: &mut Shared) {
+            self.0.lock().unwrap().push(RunRequest::of(shared).memo.is_some());
         }
     }
 

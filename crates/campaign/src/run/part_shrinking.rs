@@ -1,16 +1,15 @@
 //! Runs the cases with which the search of a scenario makes the failure of one [part](crate::parts) small.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use shrink::{Shrunk, Size};
-use sim::{Case, Outcome, RunContext, RunOptions, Time};
+use sim::{Annex, Case, Outcome, RunContext, RunOptions, Time};
 
 use super::{Failure, Runs};
-use crate::annex::Annex;
 use crate::environment::{unless_slow, within};
 use crate::memo::Memo;
-use crate::parts::{EndsAtResult, SmallCase};
+use crate::parts::SmallCase;
+use crate::request::RunRequest;
 use crate::stored::StoredCase;
 
 /// Returns the failure with the smallest case so far, once the search has ended or has no `time_left` after so many runs.
@@ -26,7 +25,7 @@ pub(super) fn shrink(
     let mut trial = |case: &Case| -> Option<Annex> {
         // The search cannot begin without the trail of a first run.
         let time = if count == 0 { Some(Duration::MAX) } else { time_left(count) };
-        let add = |context: &mut RunContext| context.insert(Arc::new(EndsAtResult));
+        let add = |context: &mut RunContext| RunRequest::edit(&mut context.shared).ends_at_result = true;
         let run = || runs.with_memo(&memo, |runs| runs.run_watched(case, RunOptions::default(), None, &add));
         let ended = time.filter(|_| !is_cut_short).and_then(|time| within(move |age| age >= time, run).ok());
         is_cut_short = ended.is_none();

@@ -1,18 +1,17 @@
 //! A scenario whose verdict on a run needs further runs.
 
-use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use sim::{Case, CaseError, Outcome, Probe, RunContext, RunOptions};
+use sim::{Case, CaseError, Outcome, RunContext, RunOptions};
 
 use super::{Run, Scenario};
 use crate::memo::Memo;
-use crate::real_inputs::ReadFiles;
+use crate::request::RunRequest;
 
-/// Makes runs that the caller of the judged run does not see. They have neither its trace nor its constants.
+/// Makes runs that the caller of the judged run does not see. They have neither its trace nor its context.
 pub struct Reruns<'a> {
     run: &'a Run,
-    /// The constants of the scenario, and those of the judged run.
+    /// The context of the scenario, and that of the judged run.
     plain: &'a RunContext,
     judged: &'a RunContext,
     memo: Option<&'a Memo>,
@@ -21,10 +20,10 @@ pub struct Reruns<'a> {
     ends_at_heal: bool,
 }
 
-/// Makes the judged run itself, with further constants.
+/// Makes the judged run itself, with a changed context.
 pub type JudgedRun<'a> = dyn FnMut(&dyn Fn(&mut RunContext)) -> Result<Outcome, CaseError> + 'a;
 
-/// Lets a function make each run of a scenario, and correct its outcome. The scenario must have all its constants, and the memo of its baseline.
+/// Lets a function make each run of a scenario, and correct its outcome. The scenario must have its whole context, and the memo of its baseline.
 pub fn judged_by(
     scenario: Scenario,
     judge: impl Fn(&Case, &Reruns<'_>, &mut JudgedRun<'_>) -> Result<Outcome, CaseError> + Send + Sync + 'static,
@@ -35,14 +34,14 @@ pub fn judged_by(
             run: &*inner,
             plain: &plain,
             judged,
-            memo: judged.get_ref(),
+            memo: RunRequest::of(&judged.shared).memo.as_ref(),
             baseline_memo: baseline_memo.as_ref(),
             pulse: options.pulse,
             ends_at_heal: options.until_heal,
         };
-        judge(case, &reruns, &mut |add| {
+        judge(case, &reruns, &mut |edit| {
             let mut context = judged.clone();
-            add(&mut context);
+            edit(&mut context);
             inner(&context, case, options, show.take())
         })
     });
@@ -50,18 +49,19 @@ pub fn judged_by(
 }
 
 impl Reruns<'_> {
-    /// Runs a case with further constants.
+    /// Runs a case with a changed context.
     ///
     /// # Errors
     /// Returns a [`CaseError`] if the case does not fit the scenario.
-    pub fn run(&self, case: &Case, add: &dyn Fn(&mut RunContext)) -> Result<Outcome, CaseError> {
+    pub fn run(&self, case: &Case, edit: &dyn Fn(&mut RunContext)) -> Result<Outcome, CaseError> {
         let mut context = self.plain.clone();
-        add(&mut context);
+        edit(&mut context);
         // The watchdog would take a long run without its pulse and its probe for a hang.
-        self.judged.get::<Probe>().into_iter().for_each(|probe| context.insert(probe));
+        context.probe.clone_from(&self.judged.probe);
+        let request = RunRequest::edit(&mut context.shared);
         // The verdict depends on the files that a control run reads, too.
-        self.judged.get::<ReadFiles>().into_iter().for_each(|files| context.insert(files));
-        self.memo.iter().for_each(|memo| memo.add_to(&mut context));
+        request.read_files.clone_from(&self.request().read_files);
+        request.memo = self.memo.cloned();
         (self.run)(&context, case, &mut RunOptions { pulse: self.pulse, ..RunOptions::default() }, None)
     }
 
@@ -85,9 +85,14 @@ impl Reruns<'_> {
         Memo::is_run_void(self.memo)
     }
 
-    /// Returns a constant of the judged run, such as a log that its caller reads.
-    pub fn constant<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
-        self.judged.get()
+    /// Returns what the campaign asks of the judged run.
+    pub fn request(&self) -> &RunRequest {
+        RunRequest::of(&self.judged.shared)
+    }
+
+    /// Whether the search has proposed the judged run, and so waits for its points and its verdicts.
+    pub fn is_for_search(&self) -> bool {
+        self.judged.point_log.is_some()
     }
 
     /// Whether the judged run leaves out the time after the heal.

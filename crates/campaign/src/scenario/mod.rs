@@ -30,6 +30,7 @@ use crate::errors::IncidentRules;
 use crate::expected::Expected;
 use crate::memo::{Confirmations, Memo};
 use crate::real_inputs::RealInputs;
+use crate::request::RunRequest;
 use crate::search::Search;
 use crate::stored::TestCommand;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
@@ -47,7 +48,6 @@ pub struct Scenario {
     ignored_settings: Vec<String>,
     context: RunContext,
     search: Box<dyn Search>,
-    pub(crate) incident_rules: Option<Arc<IncidentRules>>,
     pub(crate) real_inputs: Option<RealInputs>,
     /// The command that its cases hold, with placeholders.
     command: Option<TestCommand>,
@@ -113,17 +113,20 @@ impl Scenario {
         self.ignored_settings.iter().cloned()
     }
 
-    /// Adds a constant to the [context](sim::Io::context) of each run.
-    #[doc(hidden)] // Only hosted programs need one.
+    /// Changes the context with which each run begins.
+    #[doc(hidden)] // Only hosted programs need it.
     #[must_use]
-    pub fn with_constant<T: Send + Sync + 'static>(mut self, constant: Arc<T>) -> Scenario {
-        self.context.insert(constant);
+    pub fn with_context(mut self, edit: impl FnOnce(&mut RunContext)) -> Scenario {
+        edit(&mut self.context);
         self
     }
 
-    /// Returns its [constant](Self::with_constant) of this type.
-    pub(crate) fn constant<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
-        self.context.get()
+    pub(crate) fn context(&self) -> &RunContext {
+        &self.context
+    }
+
+    pub(crate) fn incident_rules(&self) -> Option<&IncidentRules> {
+        RunRequest::of(&self.context.shared).incident_rules.as_deref()
     }
 
     /// Lets `--coverage` measure the executables of this scenario.
@@ -188,16 +191,16 @@ impl Scenario {
         (self.run)(&self.context, case, options, None)
     }
 
-    /// Runs a case with further constants.
-    pub(crate) fn run_with_constants(
+    /// Runs a case with a changed context.
+    pub(crate) fn run_with_context(
         &self,
-        add: impl FnOnce(&mut RunContext),
+        edit: impl FnOnce(&mut RunContext),
         case: &Case,
         options: &mut RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, CaseError> {
         let mut context = self.context.clone();
-        add(&mut context);
+        edit(&mut context);
         (self.run)(&context, case, options, show)
     }
 }
@@ -208,8 +211,8 @@ pub fn with_search(scenario: Scenario, search: impl Search + 'static) -> Scenari
 }
 
 /// Tells which further incidents fail a scenario, and which ones it knows.
-pub fn with_incident_rules(scenario: Scenario, rules: Arc<IncidentRules>) -> Scenario {
-    Scenario { incident_rules: Some(rules), ..scenario }
+pub fn with_incident_rules(scenario: Scenario, rules: IncidentRules) -> Scenario {
+    scenario.with_context(|context| RunRequest::edit(&mut context.shared).incident_rules = Some(Arc::new(rules)))
 }
 
 /// Lets the cases of a scenario record the real files that their runs read.
@@ -242,7 +245,7 @@ pub fn run_with_memo(
     memo: Option<&Memo>,
     options: &mut RunOptions<'_>,
 ) -> Result<Outcome, CaseError> {
-    scenario.run_with_constants(|context| memo.iter().for_each(|memo| memo.add_to(context)), case, options, None)
+    scenario.run_with_context(|context| RunRequest::edit(&mut context.shared).memo = memo.cloned(), case, options, None)
 }
 
 /// Lets `try_check` and `run_seed` refuse a scenario, for this reason.

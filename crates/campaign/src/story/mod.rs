@@ -29,8 +29,8 @@ use std::sync::Arc;
 use explain::{NodeNames, Story, StoryTeller, hear_state, wording};
 use sim::sweep::is_swept;
 use sim::{
-    Class, Describer, Event, Item, Outcome, PlanEvent, Record, RunOptions, ScriptEvent, StateLog, Target, Time,
-    Wording, is_disturbance, is_hosted,
+    Class, Event, Item, Outcome, PlanEvent, Record, RunOptions, ScriptEvent, StateLog, Target, Time, Wording,
+    is_disturbance, is_hosted,
 };
 
 #[cfg(feature = "cli")]
@@ -47,12 +47,13 @@ pub(crate) use self::strike::action;
 use self::threads::Threads;
 use crate::environment::{unless_interrupted, unless_slow, wants_backtraces};
 use crate::errors::{RunErrors, first_fault};
-use crate::logs::{Kinds, plain};
+use crate::logs::Kinds;
 use crate::rows::{Row, Rows};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
 use crate::run::failure::Rerun;
 use crate::run::needs::Needs;
 use crate::run::{Failure, Runs};
+use crate::text::plain;
 
 /// Log lines fill a report up to this length.
 const REPORT_LINES: usize = 48;
@@ -157,7 +158,7 @@ impl FailureReport {
         replay: &ReplayCommand,
     ) -> FailureReport {
         let spec = runs.scenario.spec();
-        let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
+        let wording = Wording::clone(&runs.scenario.context().wording);
         let lines = opening::without_run(spec, failure, &wording);
         let with_finding = lines.iter().cloned().chain(opening::failure_line(&failure.finding, &wording));
         FailureReport {
@@ -252,7 +253,7 @@ impl FailureReport {
         let mut states =
             violation.filter(|_| !is_hosted(spec)).map(|it| states.lines(&case.nodes, it)).unwrap_or_default();
         let is_abridged = story.as_ref().is_some_and(|story| story.left_out > 0);
-        if states.is_empty() && is_abridged && !is_hosted(spec) && runs.scenario.constant::<Describer>().is_none() {
+        if states.is_empty() && is_abridged && !is_hosted(spec) && runs.scenario.context().describer.is_none() {
             states
                 .push("add `.show_states()` to the scenario to see them, and the inputs that changed them".to_owned());
         }
@@ -388,7 +389,7 @@ fn story(
     let mut teller = explain::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
     // The messages of hosted programs are segments of TCP.
     let has_callers = !is_hosted(runs.scenario.spec()) && !runs.scenario.spec().client_kinds.is_empty();
-    if has_callers && runs.scenario.constant::<Describer>().is_none() {
+    if has_callers && runs.scenario.context().describer.is_none() {
         teller = explain::inferring_changes(teller);
     }
     if failure.struck.len() <= block::items_shown(failure) {

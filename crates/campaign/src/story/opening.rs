@@ -18,9 +18,10 @@ use super::transcript::{Printed, Transcript};
 use super::work::Work;
 use crate::errors::{RunErrors, ServerError};
 use crate::figure::Figures;
-use crate::logs::{Kind, plain};
+use crate::logs::Kind;
 use crate::rows::{Row, Tone};
 use crate::run::Failure;
+use crate::text::plain;
 
 /// The title of a log line that precedes the faults. It stands before one with the same time.
 const BEFORE: &str = "before";

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use sim::{NodeId, Record, Time};
 
-use crate::logs::plain;
+use crate::text::plain;
 
 const LINES_MAX: usize = 20_000;
 const LINE_BYTES_MAX: usize = 240;

@@ -23,13 +23,13 @@ use sim::{Case, End, Finding, Outcome, Record, RunOptions, Seed, StateLog, Time}
 use self::recording::Recording;
 use crate::environment::outputs;
 use crate::figure::Figure;
-use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::Scenario;
 use crate::secrets::masked_json;
 use crate::stored::StoredCase;
 use crate::story::{FailureReport, ReplayCommand};
+use crate::text::plain;
 
 const PAGE: &str = include_str!("../../viewer/page.html");
 /// The page of a campaign has the same colours.

@@ -16,8 +16,8 @@ use sim::{
 
 use super::disks::Unsynced;
 use super::rows::{Kind, Rows, kind};
-use crate::logs::plain;
 use crate::quantity::counted;
+use crate::text::plain;
 
 /// A page has this many events of the end of its run, and this many on both sides of each line of the story.
 const LAST_EVENTS: u64 = 200_000;

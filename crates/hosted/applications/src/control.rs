@@ -4,62 +4,81 @@ use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::sync::Arc;
 
-use campaign::{Memo, Reruns};
+use campaign::{JudgedRun, Memo, Reruns};
 use parking_lot::{Mutex, MutexGuard};
+use programs::host::context::HostContext;
+use programs::host::transcript::{SharedTranscript, Transcript};
 use sim::sweep::PointLog;
 use sim::{Case, CaseError, Outcome, RunContext, Time, content_hash};
 
-/// A case, with the constants that make its run answer one question.
+/// A case, with the changes to its context that make its run answer one question.
 pub(crate) struct ControlRun<'a> {
     case: &'a Case,
-    constants: Vec<Box<AddConstant>>,
+    edits: Vec<Box<Edit<'a>>>,
 }
 
-type AddConstant = dyn Fn(&mut RunContext);
+type Edit<'a> = dyn Fn(&mut RunContext) + 'a;
 
-/// A constant that a run writes, and that its judge reads afterwards.
+/// A value that a run writes, and that its judge reads afterwards.
 #[derive(Default)]
-pub(crate) struct Shared<T>(Mutex<T>);
+pub(crate) struct Record<T>(Mutex<T>);
 
 /// What a judge has found out about the last cases. A report runs its case many times, and a shrinker many cases with one control run.
 pub(crate) struct CaseCache<T> {
-    by_hash: Shared<BTreeMap<u64, T>>,
+    by_hash: Record<BTreeMap<u64, T>>,
     len_max: usize,
 }
 
 impl<'a> ControlRun<'a> {
     pub(crate) fn new(case: &'a Case) -> ControlRun<'a> {
-        ControlRun { case, constants: Vec::new() }
+        ControlRun { case, edits: Vec::new() }
     }
 
-    /// Adds a constant, in place of any other of its type.
-    pub(crate) fn with<T: Send + Sync + 'static>(mut self, constant: Arc<T>) -> ControlRun<'a> {
-        self.constants.push(Box::new(move |context| context.insert(Arc::clone(&constant))));
+    pub(crate) fn with(mut self, edit: impl Fn(&mut RunContext) + 'a) -> ControlRun<'a> {
+        self.edits.push(Box::new(edit));
         self
     }
 
-    /// Only a run that watches its points decodes its requests.
+    /// Changes what the hosted programs get.
+    pub(crate) fn with_hosts(self, edit: impl Fn(&mut HostContext) + 'a) -> ControlRun<'a> {
+        self.with(move |context| edit(HostContext::edit(&mut context.shared)))
+    }
+
     pub(crate) fn with_requests(self) -> ControlRun<'a> {
-        let points = PointLog::new(self.case.seed, Time::MAX);
-        self.with(Arc::new(points))
+        let case = self.case;
+        self.with(|context| decode_requests(case, context))
     }
 
     /// Makes the run. Fails if the case does not fit the scenario.
     pub(crate) fn run(self, reruns: &Reruns<'_>) -> Result<Outcome, CaseError> {
-        reruns.run(self.case, &|context| self.constants.iter().for_each(|add| add(context)))
+        reruns.run(self.case, &|context| self.edits.iter().for_each(|edit| edit(context)))
     }
 
-    /// Makes the run with an empty record, and returns that too.
-    pub(crate) fn record<R>(self, reruns: &Reruns<'_>) -> Result<(Outcome, Arc<R>), CaseError>
-    where
-        R: Default + Send + Sync + 'static,
-    {
-        let record = Arc::<R>::default();
-        Ok((self.with(Arc::clone(&record)).run(reruns)?, record))
+    /// Makes the run, and also returns its transcript.
+    pub(crate) fn transcribe(self, reruns: &Reruns<'_>) -> Result<(Outcome, Transcript), CaseError> {
+        transcribe(&mut |edit| {
+            reruns.run(self.case, &|context| {
+                self.edits.iter().for_each(|edit| edit(context));
+                edit(context);
+            })
+        })
     }
 }
 
-impl<T: Default> Shared<T> {
+/// Only a run that watches its points decodes its requests.
+pub(crate) fn decode_requests(case: &Case, context: &mut RunContext) {
+    context.point_log = Some(Arc::new(PointLog::new(case.seed, Time::MAX)));
+}
+
+/// Makes a run, and also returns its transcript.
+pub(crate) fn transcribe(run: &mut JudgedRun<'_>) -> Result<(Outcome, Transcript), CaseError> {
+    let transcript = Arc::<SharedTranscript>::default();
+    let outcome =
+        run(&|context| HostContext::edit(&mut context.shared).recording.transcript = Some(Arc::clone(&transcript)))?;
+    Ok((outcome, transcript.take()))
+}
+
+impl<T: Default> Record<T> {
     pub(crate) fn lock(&self) -> MutexGuard<'_, T> {
         self.0.lock()
     }
@@ -71,7 +90,7 @@ impl<T: Default> Shared<T> {
 
 impl<T: Clone> CaseCache<T> {
     pub(crate) fn new(len_max: usize) -> CaseCache<T> {
-        CaseCache { by_hash: Shared::default(), len_max }
+        CaseCache { by_hash: Record::default(), len_max }
     }
 
     pub(crate) fn get(&self, case: &impl Hash) -> Option<T> {

@@ -6,9 +6,8 @@
 use std::mem;
 use std::sync::Arc;
 
-use campaign::{ErrorLog, IncidentKind, JudgedRun, Reruns, Scenario, judged_by, without_faults};
+use campaign::{ErrorLog, IncidentKind, JudgedRun, Reruns, RunRequest, Scenario, judged_by, without_faults};
 use fault_sweep::RequestTimings;
-use programs::host::periodic::ControlRunSettings;
 use sim::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
@@ -34,8 +33,8 @@ pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario
 impl PeriodicRequestJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let Some(id) = case.mode.awaited_request else { return run(&|_| {}) };
-        let log = reruns.constant::<ErrorLog>().unwrap_or_default();
-        let mut outcome = run(&|context| context.insert(Arc::clone(&log)))?;
+        let log = reruns.request().errors.clone().unwrap_or_default();
+        let mut outcome = run(&|context| RunRequest::edit(&mut context.shared).errors = Some(Arc::clone(&log)))?;
         let Some(mut violation) =
             outcome.violation().filter(|_| RequestTimings::of(&mut log.lock()).has_waited_in_vain).cloned()
         else {
@@ -72,8 +71,11 @@ impl PeriodicRequestJudge {
     fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<RequestTimings>, CaseError> {
         let control = without_faults(&self.spec, case);
         self.controls.get_or_find(&control, reruns, || {
-            let run = ControlRun::new(&control).with(Arc::new(ControlRunSettings));
-            let (outcome, log) = run.record::<ErrorLog>(reruns)?;
+            let log = Arc::<ErrorLog>::default();
+            let outcome = ControlRun::new(&control)
+                .with(|context| RunRequest::edit(&mut context.shared).errors = Some(Arc::clone(&log)))
+                .with_hosts(|hosts| hosts.recording.measures_pace = true)
+                .run(reruns)?;
             let mut rhythms = mem::take(RequestTimings::of(&mut log.take()));
             rhythms.end = outcome.time;
             Ok(Arc::new(rhythms))

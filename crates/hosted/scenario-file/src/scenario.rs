@@ -159,7 +159,9 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         local_data: inputs.local_data,
     };
     let scenario = with_notes(known::accept(with_supervisors(program, supervised).build(), &known, fail_on), notes);
-    scenario.with_constant(Arc::new(hosts)).with_code_coverage(programs::code::report::measure)
+    scenario
+        .with_context(|context| context.wording = Arc::new(hosts))
+        .with_code_coverage(programs::code::report::measure)
 }
 
 /// Returns the knobs by which seeds vary their workload, unless the file sets them. A client of the user and a template of HTTP know only

@@ -7,7 +7,7 @@ use crate::vocabulary::{NodeId, Time};
 /// The signature of a run that a [`Halt`] or [`halt`](crate::halt()) has ended. It is no failure.
 pub const HALTED: &str = "sim::halted";
 
-/// A constant of the [context](crate::RunContext) that ends the run before the events of a moment. The run then shows the disks of this
+/// Ends a run before the events of a moment. The run then shows the disks of this
 /// moment, and not those of its restarts.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]

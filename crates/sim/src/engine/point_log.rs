@@ -21,7 +21,7 @@ const EARLY_BIAS: u64 = 3;
 /// The occurrences in a [spread](Sighting::spread). Beyond that, the log keeps every second one, then every fourth, and so on.
 const SPREAD_MAX: u64 = 64;
 
-/// A constant of the [context](crate::RunContext) of one run, which receives its points.
+/// Receives the points of one run.
 #[derive(Debug)]
 pub struct PointLog {
     /// It selects among the occurrences of a key.

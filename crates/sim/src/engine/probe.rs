@@ -4,16 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::case::model::Item;
 use crate::vocabulary::{NodeId, Time};
 
-/// A constant that hears of each due item of the plan, which checkers do not.
-pub struct StrikeListener(pub Box<OnStrike>);
-
-/// Receives an item, its processes unless it was withheld, and the time.
-type OnStrike = dyn Fn(&Item, Option<&[NodeId]>, Time) + Send + Sync;
-
-/// A constant of the [context](crate::RunContext) of one run. The engine answers it between two events, and a sample changes nothing.
+/// The view of one run from another thread. The engine answers it between two events, and a sample changes nothing.
 #[derive(Debug, Default)]
 pub struct Probe {
     /// The samples that wait for the end of the present event.

@@ -2,12 +2,6 @@
 
 use crate::event::Record;
 
-/// A constant of the [context](crate::RunContext) that asks for each record at once, and not after the last attempt.
-///
-/// An attempt usually repeats the records of the one before, and then the trace is the same. Otherwise it begins again with the first event.
-#[derive(Clone, Copy, Debug)]
-pub struct LiveTrace;
-
 /// The records of the present attempt, and behind them the rest of the last one.
 #[derive(Default)]
 pub(super) struct Relay {

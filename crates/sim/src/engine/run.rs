@@ -11,20 +11,20 @@ use crate::case::model::{Case, Learned};
 use crate::case::parts::FaultKind;
 use crate::case::spec::{Spec, is_hosted};
 use crate::engine::clock::Clock;
+use crate::engine::context::RunContext;
 use crate::engine::halt::HALTED;
 use crate::engine::learning::{is_asked, settle};
 use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;
 use crate::engine::probe::Probe;
 use crate::engine::process::file_system::ShowDisk;
-use crate::engine::relay::{LiveTrace, Relay};
+use crate::engine::relay::Relay;
 use crate::engine::script::ScriptFn;
 use crate::engine::system::{System, Types};
 use crate::engine::world::{FoundDisks, Phase, Shell, State, Stuck, World};
 use crate::event::Record;
 use crate::judge::caveats::{Caveats, Obstacle};
 use crate::judge::claim::Claim;
-use crate::judge::context::RunContext;
 use crate::judge::finding::Finding;
 use crate::judge::property::{Checks, Evaluated, Recovery};
 use crate::vocabulary::{Time, map_of};
@@ -80,22 +80,24 @@ impl<T: Types> System<T> {
         options: &mut RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, CaseError> {
-        self.run_in(&RunContext::default(), case, options, show)
+        self.run_in(&RunContext::default(), None, case, options, show)
     }
 
-    /// Like [`run_showing_disks`](Self::run_showing_disks), with constants for [`Io::context`](crate::Io::context).
+    /// Like [`run_showing_disks`](Self::run_showing_disks), with a context, and with the script of a scripted scenario.
     ///
     /// # Errors
     /// Returns a [`CaseError`] if the case does not fit the system.
     pub fn run_in(
         &self,
         context: &RunContext,
+        script: Option<&ScriptFn>,
         case: &Case,
         options: &mut RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, CaseError> {
         let mut disks = show.is_some().then(Vec::new);
-        let mut attempt = |case: &Case, options: &mut RunOptions<'_>| self.attempt(context, case, options, &mut disks);
+        let mut attempt =
+            |case: &Case, options: &mut RunOptions<'_>| self.attempt(context, script, case, options, &mut disks);
         let outcome = last_attempt(&self.spec, context, case, options, &mut attempt)?;
         if let Some(show) = show {
             show_disks(&disks, show);
@@ -106,6 +108,7 @@ impl<T: Types> System<T> {
     fn attempt(
         &self,
         context: &RunContext,
+        script: Option<&ScriptFn>,
         case: &Case,
         options: &mut RunOptions<'_>,
         disks: &mut FoundDisks,
@@ -117,19 +120,19 @@ impl<T: Types> System<T> {
         let mut world = World::with_context(self, case, context.clone())?;
         prepare(world.state_mut(), options);
         world.state_mut().found_disks = disks.is_some().then(Vec::new);
-        let probe = context.get::<Probe>();
-        if let Some(script) = context.get_ref::<ScriptFn>() {
-            script.run(&mut world, Clock::of(case), &mut |state| after_step(state, options, probe.as_deref()));
+        let probe = context.probe.as_deref();
+        if let Some(script) = script {
+            script.run(&mut world, Clock::of(case), &mut |state| after_step(state, options, probe));
             // The shrinker sets this by the heal of the case, which a script does not use.
             options.until_heal = false;
         }
-        drive(&mut world, options, probe.as_deref(), None);
+        drive(&mut world, options, probe, None);
         // While the clients finish, the system is busy again, and a property such as "at rest" no longer holds.
         let recoveries = recoveries(&world);
         if let Some(until) = world.state().finish_by().filter(|_| !options.until_heal) {
-            drive(&mut world, options, probe.as_deref(), Some(until));
-            await_answers(&mut world, options, probe.as_deref(), until);
-            await_ends(&mut world, options, probe.as_deref(), until);
+            drive(&mut world, options, probe, Some(until));
+            await_answers(&mut world, options, probe, until);
+            await_ends(&mut world, options, probe, until);
         }
         *disks = world.state_mut().found_disks.take();
         Ok(finish(&mut world, recoveries, options))
@@ -139,7 +142,7 @@ impl<T: Types> System<T> {
 type Attempt<'a> = dyn FnMut(&Case, &mut RunOptions<'_>) -> Result<Outcome, CaseError> + 'a;
 
 /// Runs a case until it [learns](crate::repeat_with_loop) nothing more. A debugger sees only that attempt, and so does a trace
-/// unless it is [live](LiveTrace).
+/// unless it is [live](RunContext::is_live).
 fn last_attempt(
     spec: &Spec,
     context: &RunContext,
@@ -159,7 +162,7 @@ fn last_attempt(
         return Ok(outcome);
     }
     let RunOptions { trace: Some(trace), backtrace, .. } = options else { unreachable!("it has no debugger") };
-    let (mut relay, is_live) = (Relay::default(), context.get::<LiveTrace>().is_some());
+    let (mut relay, is_live) = (Relay::default(), context.is_live);
     let outcome = settle(case, &mut |case| {
         relay.begin_attempt();
         let mut keep = |record: &Record| {

@@ -17,7 +17,7 @@ const RUN_BYTES: u64 = 1 << 27;
 const STATE_BYTES_MIN: u64 = 1 << 9;
 const STATE_BYTES_MAX: u64 = 1 << 20;
 
-/// Prints the state of a node. It is a constant of the [context](crate::RunContext), because a process need not have `Debug`.
+/// Prints the state of a node. The scenario brings it, because a process need not have `Debug`.
 #[derive(Clone, Copy)]
 pub struct Describer(fn(&dyn Any) -> Option<&dyn Debug>);
 
@@ -38,7 +38,7 @@ pub struct NodeState {
     pub text: String,
 }
 
-/// A constant of the context of one traced run. With a [`Describer`], it gets the states of the nodes that have no status.
+/// With a [`Describer`], it receives the states of the nodes that have no status, in one traced run.
 pub struct StateLog {
     bytes_max: usize,
     states: Mutex<Vec<NodeState>>,

@@ -8,8 +8,8 @@ use std::time::Duration;
 use crate::case::model::Case;
 use crate::judge::caveats::Caveats;
 use crate::judge::check::{Observed, WarmUp};
-use crate::judge::context::RunContext;
 use crate::judge::property::{BrokenProperty, Checks, Evaluated, Recovery};
+use crate::judge::shared::Shared;
 use crate::judge::survival::{Damage, Permission, Recoverable, Strike, Survival};
 use crate::vocabulary::{NodeId, Protocol};
 
@@ -92,7 +92,7 @@ forward! {
     fn reached(goals: &mut BTreeMap<&'static str, u64>);
     fn add_caveats(caveats: &mut Caveats);
     fn readiness() -> WarmUp;
-    fn share_state(context: &mut RunContext);
+    fn share_state(shared: &mut Shared);
 }
 
 forward! {

@@ -7,7 +7,7 @@ use crate::case::model::Case;
 use crate::event::{Event, LiveEvent, ProcessEvent};
 use crate::judge::caveats::Caveats;
 use crate::judge::claim::Shortfall;
-use crate::judge::context::RunContext;
+use crate::judge::shared::Shared;
 use crate::vocabulary::{NodeId, Protocol, Time};
 
 /// An event with its process and time, as checkers see it.
@@ -198,8 +198,8 @@ pub trait Liveness<P: Protocol>: Clone + Send + Sync + 'static {
     }
 
     /// Adds the state that processes may read and change. A world calls this after `begin`, and each clone of a world again.
-    fn share_state(&self, context: &mut RunContext) {
-        let _ = context;
+    fn share_state(&self, shared: &mut Shared) {
+        let _ = shared;
     }
 }
 

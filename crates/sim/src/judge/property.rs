@@ -8,7 +8,7 @@ use crate::event::{Event, PlanEvent};
 use crate::judge::caveats::Caveats;
 use crate::judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp, Witness};
 use crate::judge::claim::Claim;
-use crate::judge::context::RunContext;
+use crate::judge::shared::Shared;
 use crate::vocabulary::{Protocol, Time};
 
 /// All properties of a system: a [`Property`], a [`LivenessProperty`], or a tuple of [`Checks`]. The types are static,
@@ -65,8 +65,8 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
     }
 
     /// Adds the state that processes may read and change. A world calls this after `begin`, and each clone of a world again.
-    fn share_state(&self, context: &mut RunContext) {
-        let _ = context;
+    fn share_state(&self, shared: &mut Shared) {
+        let _ = shared;
     }
 }
 
@@ -118,8 +118,8 @@ macro_rules! checks_of_tuple {
                 WarmUp::Complete$(.min(self.$at.readiness()))+
             }
 
-            fn share_state(&self, context: &mut RunContext) {
-                $(self.$at.share_state(context);)+
+            fn share_state(&self, shared: &mut Shared) {
+                $(self.$at.share_state(shared);)+
             }
         }
     };
@@ -362,8 +362,8 @@ impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
         self.liveness.readiness()
     }
 
-    fn share_state(&self, context: &mut RunContext) {
-        self.liveness.share_state(context);
+    fn share_state(&self, shared: &mut Shared) {
+        self.liveness.share_state(shared);
     }
 }
 

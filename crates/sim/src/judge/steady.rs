@@ -1,13 +1,11 @@
 //! After the heal, a system settles down.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use crate::case::model::Case;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Liveness, Observed};
-use crate::judge::context::RunContext;
+use crate::judge::shared::Shared;
 use crate::vocabulary::{Fact, Protocol, Time};
 
 /// After the heal, there is an interval with few facts of one kind.
@@ -33,10 +31,6 @@ pub struct Steady {
     count: u64,
     is_met: bool,
 }
-
-/// The labels that the [`Steady`] properties of a run count. With a misspelt one, the property would always hold.
-#[derive(Clone, Default)]
-pub(crate) struct CountedLabels(pub(crate) BTreeSet<&'static str>);
 
 impl Steady {
     /// The intervals follow one another from the heal on. Demands one with at most `count_max` facts of this label. The length of the interval may depend on the case. Zero
@@ -82,10 +76,8 @@ impl<P: Protocol> Liveness<P> for Steady {
         format!("every interval of {interval:?} had more than {count_max} facts `{label}`")
     }
 
-    fn share_state(&self, context: &mut RunContext) {
-        let mut labels = context.get_ref::<CountedLabels>().cloned().unwrap_or_default();
-        labels.0.insert(self.label);
-        context.insert(Arc::new(labels));
+    fn share_state(&self, shared: &mut Shared) {
+        shared.counted_labels.insert(self.label);
     }
 }
 

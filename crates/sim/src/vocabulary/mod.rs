@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+mod annex;
 mod decision;
 mod hash;
 mod id;
@@ -15,6 +16,7 @@ mod signature;
 mod status;
 mod time;
 
+pub use self::annex::Annex;
 pub(crate) use self::decision::{Address, Mixer};
 pub use self::decision::{Domain, Salts};
 pub(crate) use self::hash::fold;

@@ -2,16 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::panic::UnwindSafe;
-use std::sync::Arc;
 
 use sim::{
-    BrokenProperty, Checks, Idle, Io, NodeId, Observed, Process, Refusal, RunContext, RunOptions, RunState, Spec,
-    StaticMajority, System, Time, World,
+    Annex, BrokenProperty, Checks, Idle, Io, NodeId, Observed, Process, Refusal, RunContext, RunOptions, RunState,
+    Shared, Spec, StaticMajority, System, Time, World,
 };
 
 use crate::rig::{Number, Numbers, Report, calm, run};
 
-/// Adds the constant to the sum at its boot, or else 1, and states the result.
+/// Adds the annex to the sum at its boot, or else 1, and states the result.
 #[derive(Clone)]
 struct Adds;
 
@@ -20,8 +19,8 @@ impl Process for Adds {
 
     fn boot(io: &mut Io<'_, Numbers>) -> Result<Adds, Refusal> {
         let sum = {
-            let mut sum = io.context().lock::<u64>().expect("the check shares its sum");
-            *sum += io.context().get::<u64>().map_or(1, |constant| *constant);
+            let mut sum = io.shared().lock::<u64>().expect("the check shares its sum");
+            *sum += io.shared().annex.get::<u64>().unwrap_or(&1);
             *sum
         };
         io.fact(Report("added", sum));
@@ -52,8 +51,8 @@ impl Checks<Numbers> for Shifts {
         goals.insert("sum", *self.0.lock());
     }
 
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.0);
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.0);
     }
 }
 
@@ -71,10 +70,10 @@ fn processes_and_a_check_share_a_state_that_each_run_begins_anew() {
 }
 
 #[test]
-fn processes_get_the_constants_of_their_run() {
+fn processes_get_the_annex_of_their_run() {
     let mut context = RunContext::default();
-    context.insert(Arc::new(7_u64));
-    let outcome = system().run_in(&context, &calm(3), &mut RunOptions::default(), None).unwrap();
+    context.shared.annex = Annex::new(7_u64);
+    let outcome = system().run_in(&context, None, &calm(3), &mut RunOptions::default(), None).unwrap();
     assert_eq!(outcome.reached["sum"], 7770);
 }
 

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::protocol::{CallChecks, Calling, Either, FinalCallCount, FinalCalls, FirstNumbers};
+use sim::protocol::{CallChecks, Calling, Either, FinalCalls};
 use sim::{Caller, Checker, Checks, Evaluated, LivenessProperty, PlainProtocol, Process, RunContext, Spec, Survival};
 
 use super::Builder;
@@ -128,18 +128,17 @@ impl Clients {
     /// Adds what runs need to the context, and returns the properties of the callers.
     pub(super) fn install(mut self, spec: &Spec, context: &mut RunContext) -> Vec<Evaluated> {
         let kinds = || self.kinds.iter().zip(spec.client_numbers().map(|(_, numbers)| numbers));
-        context
-            .insert(Arc::new(FirstNumbers(kinds().map(|(kind, numbers)| (kind.process, *numbers.start())).collect())));
+        context.first_clients = kinds().map(|(kind, numbers)| (kind.process, *numbers.start())).collect();
         if let Some((count, bound)) = self.final_calls {
             let callers = kinds().filter(|(kind, _)| kind.calls.is_some()).map(|(_, numbers)| numbers);
             self.checks.add(LivenessProperty::new("final_calls", bound, FinalCalls::new(count, callers.collect())));
-            context.insert(Arc::new(FinalCallCount(count)));
+            context.final_calls = count;
         } else if !spec.is_scripted {
-            context.insert(Arc::new(FinalCallCount(DEFAULT_FINAL_CALLS)));
+            context.final_calls = DEFAULT_FINAL_CALLS;
         }
         let mut properties = Vec::new();
         self.checks.iter().for_each(|checks| checks.properties(&mut properties));
-        context.insert(Arc::new(self.checks));
+        context.call_checks = Arc::new(self.checks);
         properties
     }
 }

@@ -5,6 +5,7 @@ mod protocol;
 
 use std::fmt::Debug;
 use std::ops::RangeInclusive;
+use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
@@ -454,11 +455,9 @@ where
         system.spec.faults = system.spec.faults.with_sequential_nodes(N::IS_SEQUENTIAL);
         let mut context = RunContext::default();
         let ignored_settings = test.ignored(&system.spec);
-        let further = test.install(&mut system.spec, &mut context);
+        let (further, script) = test.install(&mut system.spec, &mut context);
         let signatures = signatures(system.spec.suite(), &system.properties(), &closures, further);
-        if !closures.is_empty() {
-            context.insert(Arc::new(closures));
-        }
+        context.node_properties = Arc::new(AssertUnwindSafe(closures));
         let known = signatures.iter().cloned().collect();
         system.spec.ignored_properties = match named(&system.spec.ignored_properties, &known, &[system.spec.suite()]) {
             Ok(ignored) => ignored,
@@ -466,7 +465,8 @@ where
             Err(problem) => panic!("scenario `{}`: {problem}", system.spec.name),
         };
         let spec = system.spec.clone();
-        let run: Box<Run> = Box::new(move |context, case, options, show| system.run_in(context, case, options, show));
+        let run: Box<Run> =
+            Box::new(move |context, case, options, show| system.run_in(context, script.as_ref(), case, options, show));
         Scenario {
             confirmations: LazyLock::default(),
             about,
@@ -478,7 +478,6 @@ where
             ignored_settings,
             context,
             search: Box::new(RandomSeeds),
-            incident_rules: None,
             real_inputs: None,
             command: None,
             other_commands: None,

@@ -1,14 +1,13 @@
 //! The script, the configuration and the clocks of a protocol test, and its settings without effect.
 
 use std::fmt::Debug;
-use std::sync::Arc;
 
 use sim::labels::{RECOVERY, SCRIPT, is_reserved};
 use sim::protocol::{Configs, Explicit, ScriptFn};
 use sim::with_random_arrangement;
 use sim::{
-    AwaitedClients, CHOICE_PREFIX, Checks, Describer, Expansion, FaultClass, FaultKind, Faults, Process, RunContext,
-    Script, Spec, Survival, has_crash_models, is_hosted, knobs,
+    CHOICE_PREFIX, Checks, Describer, Expansion, FaultClass, FaultKind, Faults, Process, RunContext, Script, Spec,
+    Survival, has_crash_models, is_hosted, knobs,
 };
 
 use super::Builder;
@@ -189,31 +188,30 @@ impl ProtocolTest {
         ignored
     }
 
-    /// Adds the settings to the `Spec` and the context. Returns the names of the properties that they bring.
-    pub(super) fn install(self, spec: &mut Spec, context: &mut RunContext) -> Vec<&'static str> {
+    /// Adds the settings to the `Spec` and the context. Returns the names of the properties that they bring, and the script.
+    pub(super) fn install(self, spec: &mut Spec, context: &mut RunContext) -> (Vec<&'static str>, Option<ScriptFn>) {
         spec.is_scripted = self.script.is_some();
         spec.client_kinds = self.clients.counts();
         spec.has_client_clock_faults = self.has_client_clock_faults == Some(true);
         spec.drift_max_ppm = self.drift_max_ppm;
         if !is_hosted(spec) {
-            context.insert(Arc::new(Explicit {
+            context.explicit = Some(Explicit {
                 operations: self.has(Method::Operations),
                 finish_within: self.has(Method::FinishWithin),
                 client_clocks: self.has_client_clock_faults.is_some(),
-            }));
+            });
         }
-        context.insert(Arc::new(self.configs));
+        context.configs = self.configs;
         // The state of a hosted program is in another process.
-        self.describer.filter(|_| !is_hosted(spec)).into_iter().for_each(|it| context.insert(Arc::new(it)));
+        context.describer = self.describer.filter(|_| !is_hosted(spec));
         let mut names: Vec<_> = self.clients.install(spec, context).iter().map(|it| it.property).collect();
-        if let Some(script) = self.script {
-            context.insert(Arc::new(script));
+        if spec.is_scripted {
             names.push(SCRIPT);
         } else if !is_hosted(spec) && spec.knobs.iter().any(|it| it.name == knobs::FINISH_NS && *it.values.end() > 0) {
-            context.insert(Arc::new(AwaitedClients { is_excused: |_, _| false }));
+            context.awaited_clients = Some(|_, _| false);
             names.push(RECOVERY);
         }
-        names
+        (names, self.script)
     }
 
     fn prescribes_faults(&self) -> bool {

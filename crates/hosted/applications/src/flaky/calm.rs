@@ -11,9 +11,10 @@ use sim::{Expansion, Hex, Outcome};
 use super::baseline::{CalmFailure, CalmTests, TEST_FAILED};
 use super::choice::TestChoice;
 use super::command::TestRunner;
+use super::context::TestContext;
 use super::explanation::{self, quoted};
 use super::failures::{TestFailure, calm_failures};
-use super::record::{Ending, SharedRecord, TestRecord};
+use super::record::{Ending, TestRecord};
 use super::schedule::Schedule;
 use super::search::FlakySearch;
 use super::suspects::Suspects;
@@ -68,7 +69,7 @@ pub(super) struct Calm {
 }
 
 impl Calm {
-    /// Runs the tests until none of them ends the command. Also returns the scenario with the constants that each run replaces.
+    /// Runs the tests until none of them ends the command. Also returns the scenario with a context that each run replaces.
     pub(super) fn run(
         mut scenario: Scenario,
         runner: &TestRunner,
@@ -80,12 +81,13 @@ impl Calm {
             let names = Arc::<[String]>::from_iter(set_aside.iter().map(|it| it.name.clone()));
             case.mode.tests =
                 suspects.names().map(|all| all.iter().filter(|it| !names.contains(it)).cloned().collect());
-            let (first, schedule) = (Arc::<SharedRecord>::default(), Schedule::of(&case, None, Arc::clone(&names)));
-            scenario = scenario.with_constant(Arc::new(schedule)).with_constant(Arc::clone(&first));
-            let progress =
-                || format!("{}: running without delays; {} tests so far", case.scenario, first.lock().periods.len());
+            let tests = TestContext::new(Schedule::of(&case, None, Arc::clone(&names)));
+            scenario = scenario.with_context(|context| tests.add_to(context));
+            let progress = || {
+                format!("{}: running without delays; {} tests so far", case.scenario, tests.record.lock().periods.len())
+            };
             let outcome = first_run(&scenario, &case, None, progress);
-            let record = first.take();
+            let record = tests.record.take();
             let obstacle = obstacle(&record, &outcome, runner).filter(|it| !names.contains(&it.name));
             if let Some(obstacle) = obstacle.filter(|_| set_aside.len() < SET_ASIDE_MAX) {
                 set_aside.push(obstacle);

@@ -5,8 +5,8 @@
 //! 3. Delays that only add up become one.
 //! 4. Each remaining delay gets as short as it can be, which tells the reader the timeout or the sleep that it outlasts.
 
-use campaign::Annex;
 use campaign::parts::{self, PartId, SmallCase};
+use sim::Annex;
 use sim::knobs::MAX_STALL_NS;
 use sim::{Case, DelayAmount};
 

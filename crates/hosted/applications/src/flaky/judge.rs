@@ -3,21 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use campaign::parts::{EndsAtResult, FailedParts, PartId};
-use campaign::{Annex, ErrorLog, ForReport, JudgedRun, Reruns, Scenario, judged_by};
-use sim::{Case, CaseError, End, Expansion, Hex, Outcome, Time};
+use campaign::parts::{FailedParts, PartId};
+use campaign::{JudgedRun, Reruns, Scenario, judged_by};
+use sim::{Annex, Case, CaseError, End, Expansion, Hex, Outcome, Time};
 
 use super::baseline::CalmTests;
 use super::calm::{Calm, CalmRunError};
 use super::command::TestRunner;
+use super::context::TestContext;
 use super::explanation::Explanation;
 use super::failures::{TestFailure, early_exit, failures};
-use super::record::{Ending, SharedRecord, TestRecord};
+use super::record::{Ending, TestRecord};
 use super::schedule::Schedule;
 use super::summary::count_tests;
 use super::suspects::Suspects;
 use super::trail::{FailurePlace, TestTrail};
-use crate::control::{CaseCache, ControlRun};
+use crate::control::CaseCache;
 use crate::runners::selection::Obedience;
 
 const CALM_RUNS_MAX: usize = 8;
@@ -45,13 +46,10 @@ impl FlakyJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let calm = self.calm_of(case, reruns)?;
         let mut schedule = Schedule::of(case, Some(Arc::clone(&calm)), Arc::clone(&self.calm.set_aside));
-        schedule.ends_at_failure = reruns.constant::<EndsAtResult>().is_some();
-        let (schedule, record) = (Arc::new(schedule), Arc::<SharedRecord>::default());
-        let mut outcome = run(&|context| {
-            context.insert(Arc::clone(&schedule));
-            context.insert(Arc::clone(&record));
-        })?;
-        let record = &record.take();
+        schedule.ends_at_failure = reruns.request().ends_at_result;
+        let tests = TestContext::new(schedule);
+        let mut outcome = run(&|context| tests.add_to(context))?;
+        let (schedule, record) = (&tests.schedule, &tests.record.take());
         // A server has failed, or the run was cut short.
         if outcome.violation().is_some() || record.ending.is_none() {
             return Ok(outcome);
@@ -69,7 +67,7 @@ impl FlakyJudge {
         self.count(record, &all, &mut outcome);
         let needs_delays = |it: &TestFailure| !self.calm.tests.has_failure(it.id, it.signature());
         let has_flaky_test = all.iter().any(needs_delays);
-        let trail = self.trail(record, &all, &schedule);
+        let trail = self.trail(record, &all, schedule);
         all.retain(|it| schedule.test.is_none_or(|test| test == it.id));
         // The seed is known by a test that needs its delays, if it has one.
         let Some(first) = (!all.is_empty()).then(|| all.remove(all.iter().position(needs_delays).unwrap_or(0))) else {
@@ -83,17 +81,14 @@ impl FlakyJudge {
         first.id.fail(first.violation(&outcome), &mut outcome);
 
         let delays = Vec::from_iter(record.delays.iter().filter(|(period, _)| *period <= first.period).copied());
-        let story = reruns.constant::<ForReport>().map(|_| {
+        let story = reruns.request().is_for_report.then(|| {
             let case = &case.clone().with_learned(&outcome);
-            let again = |question| {
-                let run = ControlRun::new(case).with(Arc::new(schedule.asking(question)));
-                Some(run.record::<SharedRecord>(reruns).ok()?.1.take())
-            };
+            let again = |question| rerun(case, schedule.asking(question), reruns).ok();
             let (calm, folder) = (&*self.calm.record, self.runner.folder.as_str());
             let tests = &trail.tests[..trail.failed[&first.id].position.map_or(0, |position| position + 1)];
             Explanation { failure: &first, record, calm, tests, folder, again: &again }.story(&delays)
         });
-        if let Some(errors) = reruns.constant::<ErrorLog>() {
+        if let Some(errors) = reruns.request().errors.as_deref() {
             errors.lock().failed_parts = Some(FailedParts {
                 further: all.iter().map(|it| (it.id, it.violation(&outcome))).collect(),
                 trail: Annex::new(trail),
@@ -164,9 +159,7 @@ impl FlakyJudge {
         let mut case = self.calm_case.clone();
         case.mode.tests = tests;
         self.calm_runs.get_or_find(&case, reruns, || {
-            let run =
-                ControlRun::new(&case).with(Arc::new(Schedule::of(&case, None, Arc::clone(&self.calm.set_aside))));
-            Ok(Arc::new(run.record::<SharedRecord>(reruns)?.1.take()))
+            rerun(&case, Schedule::of(&case, None, Arc::clone(&self.calm.set_aside)), reruns).map(Arc::new)
         })
     }
 
@@ -204,4 +197,9 @@ impl FlakyJudge {
         let recovered = self.calm.tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
         count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);
     }
+}
+
+fn rerun(case: &Case, schedule: Schedule, reruns: &Reruns<'_>) -> Result<TestRecord, CaseError> {
+    let tests = TestContext::new(schedule);
+    reruns.run(case, &|context| tests.add_to(context)).map(|_| tests.record.take())
 }

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `command` | the command, with what it gets from the shell |
 //! | `supervisor` | starts the command and each period, and notices a hang |
+//! | `context` | what the judge gives to the supervisor |
 //! | `schedule` | the delays of each period, from a seed or from the knobs of a case |
 //! | `record` | what a run has done |
 //! | `failures` | the failures that this proves |
@@ -26,6 +27,7 @@ mod baseline;
 mod calm;
 mod choice;
 mod command;
+mod context;
 mod explanation;
 mod failures;
 mod fewest_delays;

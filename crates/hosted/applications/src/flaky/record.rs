@@ -7,7 +7,7 @@ use campaign::parts::PartId;
 use os::delay::{Delayed, ThreadStack};
 use sim::Time;
 
-use crate::control::Shared;
+use crate::control::Record;
 use crate::runners::go;
 use crate::runners::selection::Obedience;
 
@@ -17,8 +17,7 @@ const LINES_KEPT: usize = 500;
 /// It stands for the others.
 const GAP: &str = "[Squall has left lines out here]";
 
-/// A constant in the context of a run.
-pub(super) type SharedRecord = Shared<TestRecord>;
+pub(super) type SharedRecord = Record<TestRecord>;
 
 #[derive(Default)]
 pub(super) struct TestRecord {

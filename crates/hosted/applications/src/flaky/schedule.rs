@@ -29,7 +29,7 @@ pub(super) enum Question {
     Tests(Vec<String>),
 }
 
-/// A constant in the context of a run.
+/// The delays of one run.
 #[derive(Clone)]
 pub(super) struct Schedule {
     /// What the same tests have done without delays, unless this is that run.

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use campaign::StoredCase;
 use campaign::parts::{Baseline, PartId, Parts, SmallCase, Trial};
 use campaign::search::Search;
 use campaign::tally::Tally;
-use campaign::{Annex, StoredCase};
-use sim::{Case, Delay, DelayAmount, End, Seed};
+use sim::{Annex, Case, Delay, DelayAmount, End, Seed};
 
 use super::baseline::CalmTests;
 use super::choice::TestChoice;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use campaign::RunRequest;
 use campaign::parts::PartId;
 use os::message::{Exit, Output, Stream};
 use programs::host::exit::ExitVerdict;
@@ -16,6 +17,7 @@ use sim::sweep::end_variant;
 use sim::{Io, Time};
 
 use super::command::TestRunner;
+use super::context::TestContext;
 use super::record::{Ending, FailedTest, SharedRecord, TestRecord};
 use super::schedule::Schedule;
 use crate::runners::python::{FIRST_TRY, SELECTION, STARTS, UNITTEST_SHIM, install_plugins};
@@ -34,8 +36,7 @@ const TEST_FACT: &str = "test";
 
 /// The first boot only waits for the servers, and the second one runs the command.
 pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
-    let schedule = io.context().get::<Schedule>().expect("the judge makes each run");
-    let record = io.context().get::<SharedRecord>().expect("the judge makes each run");
+    let TestContext { schedule, record } = TestContext::of(io.shared()).clone();
     // A run that learns a spin loop begins again.
     let is_partial = matches!(schedule.selection(), Some(Selection::Only(_)));
     *record.lock() = TestRecord { is_partial, ..TestRecord::default() };
@@ -235,7 +236,7 @@ impl Supervisor for TestSupervisor {
     }
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
+        RunRequest::of(io.shared()).last_lines.iter().for_each(|last| last.push(line));
         let (shared, line) = (Arc::clone(&self.record), campaign::plain(line));
         let record = &mut *shared.lock();
         let event = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));

@@ -1,5 +1,6 @@
 //! Finds a write that a worker has sent again right after its fault. Without a request, nothing tells what else it should have done.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,7 +34,7 @@ impl<'a> Retry<'a> {
             let readers = experiments.readers(stores.map(|(store, it)| (store.clone(), it.clone())).collect());
             let plan = experiments.plan(start, |_| vec![Step::Wait(SETTLE), Step::Read]);
             let experiment = Experiment { reader: Some(Arc::clone(&readers) as _), ..plan };
-            let (_, transcript) = experiments.carry_out(case, experiment, |run| run)?;
+            let (_, transcript) = experiments.carry_out(case, experiment, &BTreeMap::new())?;
             Ok(readers.snapshot(&transcript, usize::MAX, &[], &[]))
         };
         let calm_case = experiments.calm_case();

@@ -8,7 +8,7 @@ use campaign::{Reruns, without_faults};
 use decoders::Session;
 use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
-use programs::host::transcript::{SharedTranscript, Store, Transcript};
+use programs::host::transcript::{Store, Transcript};
 use sim::knobs::SUITE_MS;
 use sim::sweep::make_calm;
 use sim::{Case, NodeId, Outcome, Spec, Time};
@@ -66,16 +66,18 @@ pub(super) fn carry_out(
     reruns: &Reruns<'_>,
     case: &Case,
     experiment: Experiment,
-    extend: impl FnOnce(ControlRun<'_>) -> ControlRun<'_>,
+    restarts: &BTreeMap<NodeId, Time>,
 ) -> Result<(Outcome, Transcript), Doubt> {
     if reruns.are_void() {
         return Err(Doubt::OutOfTime);
     }
     let mut case = case.clone();
     case.plan.heal.at_ns = case.plan.heal.at_ns + LONGEST;
-    let run = extend(ControlRun::new(&case).with(Arc::new(experiment))).with_requests();
-    let (outcome, transcript) = run.record::<SharedTranscript>(reruns).or(Err(Doubt::NoReference))?;
-    let transcript = transcript.take();
+    let experiment = Arc::new(experiment);
+    let run = ControlRun::new(&case)
+        .with_hosts(|hosts| (hosts.experiment, hosts.restarts) = (Some(Arc::clone(&experiment)), restarts.clone()))
+        .with_requests();
+    let (outcome, transcript) = run.transcribe(reruns).or(Err(Doubt::NoReference))?;
     transcript.is_complete.then_some((outcome, transcript)).ok_or(Doubt::NoReference)
 }
 
@@ -93,8 +95,8 @@ impl Experiments<'_> {
     pub(super) fn calm(&self) -> Result<Arc<Transcript>, Doubt> {
         let case = self.calm_case();
         let calm = self.memory.calm.get_or_find(&case, self.reruns, || {
-            let (_, transcript) = ControlRun::new(&case).with_requests().record::<SharedTranscript>(self.reruns)?;
-            Ok(Arc::new(transcript.take()))
+            let (_, transcript) = ControlRun::new(&case).with_requests().transcribe(self.reruns)?;
+            Ok(Arc::new(transcript))
         });
         calm.ok().filter(|calm| self.begins_alike(calm, Time::MAX)).ok_or(Doubt::NoReference)
     }
@@ -113,7 +115,7 @@ impl Experiments<'_> {
 
     /// Makes an experiment in a case that has the fault, and perhaps further ones.
     pub(super) fn with_fault(&self, case: &Case, experiment: Experiment) -> Result<(Outcome, Transcript), Doubt> {
-        let (outcome, transcript) = self.carry_out(case, experiment, |run| run)?;
+        let (outcome, transcript) = self.carry_out(case, experiment, &BTreeMap::new())?;
         let fault = locate(&self.run.case, self.run.item, &outcome, &transcript.calls);
         fault.filter(|it| it.call == self.run.fault.call).map(|_| (outcome, transcript)).ok_or(Doubt::NoReference)
     }
@@ -123,10 +125,10 @@ impl Experiments<'_> {
         &self,
         case: &Case,
         experiment: Experiment,
-        extend: impl FnOnce(ControlRun<'_>) -> ControlRun<'_>,
+        restarts: &BTreeMap<NodeId, Time>,
     ) -> Result<(Outcome, Transcript), Doubt> {
         let start = experiment.start;
-        let (outcome, transcript) = carry_out(self.reruns, case, experiment, extend)?;
+        let (outcome, transcript) = carry_out(self.reruns, case, experiment, restarts)?;
         self.begins_alike(&transcript, start).then_some((outcome, transcript)).ok_or(Doubt::NoReference)
     }
 

@@ -1,5 +1,6 @@
 //! Repeats a fault to find a leak, and tells one from a pool that grows to its limit.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use campaign::without_faults;
@@ -68,7 +69,7 @@ pub(super) fn search(
         .extend((faults.len() >= GROWTH_MIN as usize && repetition.is_starved(&repeated)).then_some(Resource::Pool));
     suspects.first()?;
     let (_, calm) =
-        experiments.carry_out(&without_faults(experiments.spec, &run.case), experiment(true), |run| run).ok()?;
+        experiments.carry_out(&without_faults(experiments.spec, &run.case), experiment(true), &BTreeMap::new()).ok()?;
     let needs_faults = |resource: &Resource| match resource {
         Resource::Pool => !repetition.is_starved(&calm),
         _ => !grows_anyway(*resource, &calm.samples),

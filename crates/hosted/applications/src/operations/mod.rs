@@ -46,11 +46,10 @@ mod writes;
 
 use std::sync::Arc;
 
-use campaign::{ErrorLog, IncidentKind, JudgedRun, Reruns, Scenario, ServerError, judged_by};
+use campaign::{IncidentKind, JudgedRun, Reruns, Scenario, ServerError, judged_by};
 use fault_sweep::tally::{OperationNews, Reaction, RouteEntry, RunVerdicts, TestTally};
-use programs::host::errors::JudgedIncident;
-use programs::host::transcript::SharedTranscript;
-use sim::sweep::PointLog;
+use programs::host::context::HostContext;
+use programs::host::transcript::Transcript;
 use sim::{Case, CaseError, Examination, Outcome, Spec};
 
 use self::disturbed::{DisturbedRun, only_fault};
@@ -58,7 +57,7 @@ use self::experiments::{Experiments, Memory};
 use self::incident::Verdict;
 use self::races::RaceJudge;
 use crate::Application;
-use crate::control::{CaseCache, ControlRun};
+use crate::control::{CaseCache, ControlRun, transcribe};
 
 /// The variants that wait for their examinations.
 const VARIANTS_MAX: usize = 64;
@@ -89,44 +88,75 @@ pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario
     })
 }
 
+/// What the caller of a run wants from the [`OperationJudge`].
+enum Question {
+    /// The case has no single fault, or nobody reads a verdict on it.
+    Nothing,
+    /// The sweep asks what its fault has disturbed, and whether that deserves an examination.
+    Glance,
+    /// Further runs must decide what the fault has done.
+    Examine(Examination),
+    /// The case is that of the finding with this key, and its run must end there.
+    Show(Examination, u64),
+}
+
 impl OperationJudge {
+    fn question(&self, case: &Case, reruns: &Reruns<'_>) -> Question {
+        let question = match (case.mode.examination, case.learned.incident) {
+            (Some(examination), Some(key)) => Question::Show(examination, key),
+            (Some(examination), None) => Question::Examine(examination),
+            (None, _) if reruns.is_for_search() => Question::Glance,
+            (None, _) => Question::Nothing,
+        };
+        if only_fault(&self.spec, case).is_some() { question } else { Question::Nothing }
+    }
+
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let (examination, is_swept) = (case.mode.examination, reruns.constant::<PointLog>().is_some());
-        if !(examination.is_some() || is_swept) || only_fault(&self.spec, case).is_none() {
-            return run(&|_| {});
-        }
-        if let (Some(examination), Some(awaited)) = (examination, case.learned.incident) {
-            // The run must end at its incident, so the verdict comes first.
-            let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited));
-            // An acceptance is compared with the key that its case has stored.
-            let as_stored =
-                |it: ServerError| if it.aliases.contains(&awaited) { ServerError { key: awaited, ..it } } else { it };
-            let incident = incident.map(|it| Arc::new(JudgedIncident(as_stored(it))));
-            return run(&|context| incident.iter().for_each(|it| context.insert(Arc::clone(it))));
-        }
-        let (outcome, run) = if examination.is_some() && is_swept {
-            self.variant(case, reruns)?
-        } else {
-            let shared = Arc::<SharedTranscript>::default();
-            let outcome = run(&|context| context.insert(Arc::clone(&shared)))?;
-            let run = DisturbedRun::new(&self.spec, case, &outcome, shared.take());
-            (outcome, run.map(Arc::new))
+        let errors = |outcome: &Outcome| {
+            reruns.request().errors.as_deref().filter(|_| outcome.violation().is_none() && !reruns.ends_at_heal())
         };
-        let errors = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none() && !reruns.ends_at_heal());
-        let (Some(errors), Some(run)) = (errors, run) else { return Ok(outcome) };
-        let Some(examination) = examination else {
-            run.news(&self.application).report(&mut errors.lock());
-            self.variants.insert(case, (outcome.clone(), Some(run)), reruns.memo());
-            return Ok(outcome);
-        };
-        let (reaction, incident) = self.examine(&run, examination, reruns);
-        self.incidents.insert(&without_learned(case), incident.clone(), reruns.memo());
-        let mut errors = errors.lock();
-        // The variant itself has counted its tests.
-        RunVerdicts::of(&mut errors).tests = TestTally::default();
-        self.news(&run, examination, reaction).report(&mut errors);
-        incident.into_iter().for_each(|incident| errors.add(incident));
-        Ok(outcome)
+        match self.question(case, reruns) {
+            Question::Nothing => run(&|_| {}),
+            Question::Glance => {
+                let (outcome, run) = self.disturbed(case, transcribe(run)?);
+                if let Some((errors, run)) = errors(&outcome).zip(run) {
+                    run.news(&self.application).report(&mut errors.lock());
+                    self.variants.insert(case, (outcome.clone(), Some(run)), reruns.memo());
+                }
+                Ok(outcome)
+            }
+            Question::Examine(examination) => {
+                // The sweep has just run the variant, and needs no trace of it.
+                let (outcome, run) = match reruns.is_for_search() {
+                    true => self.variant(case, reruns)?,
+                    false => self.disturbed(case, transcribe(run)?),
+                };
+                if let Some((errors, run)) = errors(&outcome).zip(run) {
+                    let (reaction, incident) = self.examine(&run, examination, reruns);
+                    self.incidents.insert(&without_learned(case), incident.clone(), reruns.memo());
+                    let mut errors = errors.lock();
+                    // The variant itself has counted its tests.
+                    RunVerdicts::of(&mut errors).tests = TestTally::default();
+                    self.news(&run, examination, reaction).report(&mut errors);
+                    incident.into_iter().for_each(|incident| errors.add(incident));
+                }
+                Ok(outcome)
+            }
+            Question::Show(examination, awaited) => {
+                let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited));
+                // An acceptance is compared with the key that its case has stored.
+                let as_stored = |it: ServerError| {
+                    if it.aliases.contains(&awaited) { ServerError { key: awaited, ..it } } else { it }
+                };
+                let incident = incident.map(as_stored).map(Arc::new);
+                run(&|context| HostContext::edit(&mut context.shared).incident.clone_from(&incident))
+            }
+        }
+    }
+
+    fn disturbed(&self, case: &Case, (outcome, transcript): (Outcome, Transcript)) -> Variant {
+        let run = DisturbedRun::new(&self.spec, case, &outcome, transcript);
+        (outcome, run.map(Arc::new))
     }
 
     /// Returns the variant that a case examines.
@@ -136,10 +166,7 @@ impl OperationJudge {
         if let Some(known) = self.variants.get(&case) {
             return Ok(known);
         }
-        let (outcome, transcript) =
-            reruns.share(true, |reruns| ControlRun::new(&case).record::<SharedTranscript>(reruns))?;
-        let run = DisturbedRun::new(&self.spec, &case, &outcome, transcript.take());
-        Ok((outcome, run.map(Arc::new)))
+        Ok(self.disturbed(&case, reruns.share(true, |reruns| ControlRun::new(&case).transcribe(reruns))?))
     }
 
     fn examine(

@@ -12,14 +12,14 @@ use programs::host::transcript::{Call, Store, Transcript};
 
 use super::operation::Operation;
 use super::traffic::{self, Certainty};
-use crate::control::Shared;
+use crate::control::Record;
 
 /// Reads the stores in one experiment.
 pub(super) struct Readers {
     stores: BTreeMap<Store, Option<Session>>,
     cache: Arc<Cache>,
-    under_way: Shared<BTreeMap<Store, Reader>>,
-    results: Shared<BTreeMap<Store, Result<Contents, ReadError>>>,
+    under_way: Record<BTreeMap<Store, Reader>>,
+    results: Record<BTreeMap<Store, Result<Contents, ReadError>>>,
 }
 
 pub(super) struct Snapshot {
@@ -40,7 +40,7 @@ pub(super) struct Baseline<'a> {
 
 impl Readers {
     pub(super) fn new(stores: BTreeMap<Store, Option<Session>>, cache: Arc<Cache>) -> Readers {
-        Readers { stores, cache, under_way: Shared::default(), results: Shared::default() }
+        Readers { stores, cache, under_way: Record::default(), results: Record::default() }
     }
 
     /// Takes what an experiment has read. `requests` are the positions of the operation's own requests, and `first` is where it begins.

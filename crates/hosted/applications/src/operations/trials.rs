@@ -7,7 +7,6 @@ use std::time::Duration;
 use decoders::Session;
 use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
-use programs::host::restart::ScheduledRestarts;
 use programs::host::transcript::{Call, Reading, Store, Transcript};
 use sim::Time;
 
@@ -138,8 +137,8 @@ impl<'a> Trials<'a> {
         };
         let (experiment, readers) = self.plan(start, steps);
         let experiment = Experiment { reseeds: reference == Reference::Later, ..experiment };
-        let restarts = Arc::new(ScheduledRestarts(restarted.map(|node| (node, start)).into_iter().collect()));
-        let found = self.experiments.carry_out(&case, experiment, |run| run.with(restarts));
+        let restarts = BTreeMap::from_iter(restarted.map(|node| (node, start)));
+        let found = self.experiments.carry_out(&case, experiment, &restarts);
         let found = found.map(|(_, transcript)| Arc::new(self.snapshot(&readers, &transcript, has_load)));
         memory.references.insert(&key, found.clone(), self.experiments.reruns.memo());
         found
@@ -155,7 +154,7 @@ impl<'a> Trials<'a> {
             vec![Step::AwaitEnd(position, HANG), visit(), Step::Wait(PAUSE), visit()]
         };
         let page = |run: &Transcript, visit: usize| Some(Wording::of(run.calls.get(*run.sent.get(visit)?)?));
-        let calm = |plan| page(&experiments.carry_out(&experiments.calm_case(), plan, |run| run).ok()?.1, 0);
+        let calm = |plan| page(&experiments.carry_out(&experiments.calm_case(), plan, &BTreeMap::new()).ok()?.1, 0);
         let has_message = || {
             let plan = experiments.plan(experiments.run.after_fault(), follow);
             let (_, found) = experiments.with_fault(&experiments.run.case, plan).ok()?;
@@ -180,7 +179,7 @@ impl<'a> Trials<'a> {
     fn writes_of(&self, request: &Arc<Call>) -> Option<Vec<String>> {
         let steps = [Step::AwaitEnd(self.subject.position, HANG), Step::Wait(PAUSE), Step::Send(Arc::clone(request))];
         let experiment = self.experiments.plan(self.end_of_load(), move |_| steps.to_vec());
-        let (_, run) = self.experiments.carry_out(&self.experiments.calm_case(), experiment, |run| run).ok()?;
+        let (_, run) = self.experiments.carry_out(&self.experiments.calm_case(), experiment, &BTreeMap::new()).ok()?;
         Some(Operation::at(&run.calls, *run.sent.first()?).attempts().map(|(_, call)| call.name.clone()).collect())
     }
 

@@ -6,17 +6,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::{Reruns, without_faults};
-use programs::host::restart::ScheduledRestarts;
 use programs::stock::Durability;
 use sim::{Case, Family, Fault, Item, NodeId, Spec, Target, Time};
 
+use super::SuiteContext;
 use super::baseline::Baseline;
 use super::evidence::Suspect;
 use super::exchange::{CONNECTION, Exchange, Status, Turn};
 use super::interceptor::Interception;
 use super::log::{SharedLog, Strike, SuiteLog, is_restart};
 use super::pass::SuitePass;
-use super::trial::BaselineOfRun;
+use super::trial::SharedTrial;
 use super::verdict::Loss;
 use crate::Application;
 use crate::control::ControlRun;
@@ -27,7 +27,7 @@ const PROMPT: Duration = Duration::from_millis(20);
 /// The time for the restart of a server. One that depends on it restarts later, or it could exit for the lack of a connection.
 const START: Duration = Duration::from_secs(3);
 
-/// A constant that makes a run a control run.
+/// The one change that a control run makes.
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct ControlSettings {
     /// What happens to the requests of each pass.
@@ -64,12 +64,12 @@ pub(super) struct Original<'a> {
 /// The control runs of one run. Several of its tests can need the same one.
 pub(super) struct Controls<'a> {
     reruns: &'a Reruns<'a>,
-    baseline: Arc<BaselineOfRun>,
+    baseline: SharedTrial,
     made: Vec<(ControlCase, Rc<[SuitePass]>)>,
 }
 
 impl<'a> Controls<'a> {
-    pub(super) fn new(reruns: &'a Reruns<'a>, baseline: Arc<BaselineOfRun>) -> Controls<'a> {
+    pub(super) fn new(reruns: &'a Reruns<'a>, baseline: SharedTrial) -> Controls<'a> {
         Controls { reruns, baseline, made: Vec::new() }
     }
 
@@ -86,12 +86,15 @@ impl<'a> Controls<'a> {
         if let Some((_, passes)) = self.made.iter().find(|(made, _)| *made == control) {
             return Rc::clone(passes);
         }
-        let run = ControlRun::new(&control.case)
-            .with(Arc::clone(&self.baseline))
-            .with(Arc::new(control.settings.clone()))
-            .with(Arc::new(ScheduledRestarts(control.settings.restarts.clone())));
-        let passes =
-            Rc::from(run.record::<SharedLog>(self.reruns).map(|(_, log)| log.take().passes).unwrap_or_default());
+        let log = Arc::<SharedLog>::default();
+        let run =
+            ControlRun::new(&control.case).with_hosts(|hosts| hosts.restarts.clone_from(&control.settings.restarts));
+        let run = run.with(|context| {
+            let suite = SuiteContext::edit(&mut context.shared);
+            (suite.log, suite.baseline) = (Some(Arc::clone(&log)), self.baseline.clone());
+            suite.control = Some(Arc::new(control.settings.clone()));
+        });
+        let passes = Rc::from(run.run(self.reruns).map(|_| log.take().passes).unwrap_or_default());
         self.made.push((control, Rc::clone(&passes)));
         passes
     }

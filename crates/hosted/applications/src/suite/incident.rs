@@ -11,7 +11,7 @@ use super::verdict::Proof;
 use crate::Application;
 use crate::incident::KeyMark;
 
-/// A constant that ends the run at an incident.
+/// An incident, with the test at which its run ends.
 #[derive(Clone)]
 pub(super) struct SuiteIncident {
     pub(super) pass: usize,

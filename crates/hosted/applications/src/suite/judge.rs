@@ -9,11 +9,12 @@ use fault_sweep::tally::RunVerdicts;
 use sim::labels::RECOVERY;
 use sim::{Case, CaseError, End, Outcome, RunContext, Spec, property_of};
 
+use super::SuiteContext;
 use super::controls::{Controls, Original};
 use super::examination::{Examiner, SuiteVerdict};
 use super::log::{EarlyEnd, SharedLog, SuiteLog};
 use super::recovery::Recovery;
-use super::trial::{BaselineOfRun, Baselines};
+use super::trial::{Baselines, SharedTrial};
 use crate::Application;
 use crate::control::{CaseCache, ControlRun};
 use crate::incident::KeyMark;
@@ -40,30 +41,30 @@ impl SuiteJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let has_own_code = self.application.has_own_code();
         let baseline = match self.baselines.of_case(case, has_own_code, reruns) {
-            Ok(baseline) => Arc::new(BaselineOfRun(baseline)),
+            Ok(baseline) => baseline,
             Err(abandoned) => return Ok(*abandoned),
         };
         let awaited = case.learned.incident.filter(|it| KeyMark::Suite.is_in(*it));
         let (log, known) = (Arc::<SharedLog>::default(), self.verdicts.get(case));
-        let add_constants = |context: &mut RunContext| {
-            context.insert(Arc::clone(&log));
-            context.insert(Arc::clone(&baseline));
+        let edit = |context: &mut RunContext| {
+            let suite = SuiteContext::edit(&mut context.shared);
+            (suite.log, suite.baseline) = (Some(Arc::clone(&log)), baseline.clone());
         };
         let judge = |outcome: &Outcome| self.judge(case, outcome, &log.lock(), &baseline, awaited, reruns);
         let (mut outcome, verdict) = if awaited.is_some() {
             // The run must end at its incident, so the verdict comes first.
             let verdict = match known {
                 Some(verdict) => verdict,
-                None => judge(&ControlRun::new(case).with(Arc::clone(&log)).with(Arc::clone(&baseline)).run(reruns)?),
+                None => judge(&ControlRun::new(case).with(edit).run(reruns)?),
             };
             let incident = verdict.incident.clone().map(Arc::new);
             let outcome = run(&|context| {
-                add_constants(context);
-                incident.iter().for_each(|it| context.insert(Arc::clone(it)));
+                edit(context);
+                SuiteContext::edit(&mut context.shared).incident.clone_from(&incident);
             });
             (outcome?, verdict)
         } else {
-            let mut outcome = run(&add_constants)?;
+            let mut outcome = run(&edit)?;
             let SuiteLog { early_end, healed_at, .. } = *log.lock();
             outcome.caveats.needs_whole_run = early_end == Some(EarlyEnd::Doubtful);
             // A run that its observer has cut short says nothing about its case.
@@ -75,7 +76,7 @@ impl SuiteJudge {
             (outcome, verdict)
         };
         self.verdicts.insert(case, verdict.clone(), reruns.memo());
-        verdict.apply(&mut outcome, reruns.constant::<ErrorLog>().as_deref());
+        verdict.apply(&mut outcome, reruns.request().errors.as_deref());
         Ok(outcome)
     }
 
@@ -84,11 +85,11 @@ impl SuiteJudge {
         case: &Case,
         outcome: &Outcome,
         log: &SuiteLog,
-        of_run: &Arc<BaselineOfRun>,
+        of_run: &SharedTrial,
         awaited: Option<u64>,
         reruns: &Reruns<'_>,
     ) -> SuiteVerdict {
-        let Some(baseline) = of_run.0.passed() else { return SuiteVerdict::default() };
+        let Some(baseline) = of_run.passed() else { return SuiteVerdict::default() };
         let case = &case.clone().with_learned(outcome);
         let judge = Examiner {
             original: Original {
@@ -99,7 +100,7 @@ impl SuiteJudge {
                 log,
                 baseline: &baseline,
             },
-            controls: Controls::new(reruns, Arc::clone(of_run)),
+            controls: Controls::new(reruns, of_run.clone()),
             repeated: &|| self.baselines.repeated(reruns).ok()?.passed(),
             first_fault: first_fault(&self.spec, case, outcome),
             awaited,

@@ -6,10 +6,9 @@ use sim::{Fault, Item, NodeId, Time};
 
 use super::pass::SuitePass;
 use super::verdict::Loss;
-use crate::control::Shared;
+use crate::control::Record;
 
-/// A constant in the context of a run.
-pub(super) type SharedLog = Shared<SuiteLog>;
+pub(super) type SharedLog = Record<SuiteLog>;
 
 #[derive(Default)]
 pub(super) struct SuiteLog {

@@ -52,17 +52,22 @@ mod traffic;
 mod trial;
 mod verdict;
 
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use programs::host::context::HostContext;
 use programs::launch::setup::Setup;
-use sim::NodeId;
+use sim::{NodeId, Shared};
 
+use self::controls::ControlSettings;
+use self::incident::SuiteIncident;
 pub use self::judge::with_judge;
+use self::log::SharedLog;
 pub use self::plan::plan;
 pub use self::recorder::SuiteRecorder;
 pub use self::supervisor::{Surroundings, boot};
 pub use self::trial::Baselines;
-use self::trial::Trials;
+use self::trial::{SharedTrial, TrialRun, Trials};
 use crate::runners::python::{FIRST_TRY, install_plugins};
 
 /// The label of the facts about passes.
@@ -76,6 +81,32 @@ pub struct Suite {
     timeout: Duration,
     /// The runs without faults write these results, and all other runs read them.
     trial: Trials,
+}
+
+/// A suite's part of the [context](sim::RunContext) of a run.
+#[derive(Clone, Default)]
+struct SuiteContext {
+    /// Receives the passes and the faults. Each run has one, and a judge may bring its own, to read it after the run.
+    log: Option<Arc<SharedLog>>,
+    /// The baseline that the run goes by.
+    baseline: SharedTrial,
+    /// Makes the run a trial.
+    trial: Option<Arc<TrialRun>>,
+    /// Makes the run a control run.
+    control: Option<Arc<ControlSettings>>,
+    /// Ends the run at an incident.
+    incident: Option<Arc<SuiteIncident>>,
+}
+
+impl SuiteContext {
+    fn of(shared: &Shared) -> &SuiteContext {
+        static EMPTY: LazyLock<SuiteContext> = LazyLock::new(SuiteContext::default);
+        HostContext::of(shared).annex.get().unwrap_or(&EMPTY)
+    }
+
+    fn edit(shared: &mut Shared) -> &mut SuiteContext {
+        HostContext::edit(shared).annex.edit()
+    }
 }
 
 impl Suite {

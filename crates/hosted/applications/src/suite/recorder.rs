@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
-use programs::host::transcript::{Call, SharedTranscript, Transcript};
+use programs::host::context::HostContext;
+use programs::host::transcript::{Call, Transcript};
 use programs::vocabulary::Vocabulary;
 use sim::{
     Action, BrokenProperty, Case, Checks, DependencyFault, Event, Family, FaultKind, Item, NodeId, Observed, PlanEvent,
-    RunContext, RunState, StrikeListener, Time,
+    RunState, Shared, Time,
 };
 
+use super::SuiteContext;
 use super::log::{SharedLog, Strike, SuiteLog};
-use super::trial::BaselineOfRun;
 use super::verdict::Loss;
 
 /// The check that a scenario with a suite needs. It has no property.
@@ -34,24 +35,19 @@ impl Clone for SuiteRecorder {
 }
 
 impl Checks<Vocabulary> for SuiteRecorder {
-    fn share_state(&self, context: &mut RunContext) {
+    fn share_state(&self, shared: &mut Shared) {
         if !self.has_suite {
             return;
         }
-        // A judge may have brought each of them, to read it after the run.
-        let log = context.get::<SharedLog>().unwrap_or_default();
-        let transcript = context.get::<SharedTranscript>().unwrap_or_default();
+        let context = SuiteContext::edit(shared);
+        let (log, baseline) = (Arc::clone(context.log.get_or_insert_default()), context.baseline.passed());
         // The engine may have begun this run before it shares the state.
         let begun = std::mem::replace(&mut *self.log.lock(), Arc::clone(&log)).take();
         *log.lock() = begun;
-        context.insert(Arc::clone(&log));
-        context.insert(Arc::clone(&transcript));
-        context.insert(Arc::new(StrikeListener(Box::new(move |item, nodes, now| {
-            log.lock().on_due(item, nodes, now, &transcript.lock());
-        }))));
-        if let Some(baseline) = context.get::<BaselineOfRun>().and_then(|it| it.0.passed()) {
-            context.insert(Arc::clone(&baseline.traffic.setup));
-        }
+        let recording = &mut HostContext::edit(shared).recording;
+        recording.transcript.get_or_insert_default();
+        recording.setup = baseline.map(|baseline| Arc::clone(&baseline.traffic.setup));
+        shared.on_strike = Some(on_strike);
     }
 
     fn begin(&mut self, case: &Case) {
@@ -73,6 +69,12 @@ impl Checks<Vocabulary> for SuiteRecorder {
             log.pending.clear();
         }
     }
+}
+
+fn on_strike(shared: &Shared, item: &Item, nodes: Option<&[NodeId]>, now: Time) {
+    let (log, transcript) = (&SuiteContext::of(shared).log, &HostContext::of(shared).recording.transcript);
+    let (log, transcript) = log.as_ref().zip(transcript.as_ref()).expect("the recorder has added both");
+    log.lock().on_due(item, nodes, now, &transcript.lock());
 }
 
 impl SuiteLog {

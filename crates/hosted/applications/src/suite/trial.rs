@@ -8,14 +8,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use campaign::{Memo, Reruns, Scenario, first_run, plain};
-use programs::host::SnapshotRequests;
-use sim::sweep::PointLog;
-use sim::{Case, HALTED, Outcome, Time};
+use programs::host::context::HostContext;
+use sim::{Case, HALTED, Outcome, RunContext, Time};
 
-use super::Suite;
 use super::baseline::{Baseline, Repetition, skips_most_requests};
 use super::pass::SuitePass;
-use crate::control::{ControlRun, Shared};
+use super::{Suite, SuiteContext};
+use crate::control::{ControlRun, Record, decode_requests};
 use crate::runners::result::TestResult;
 
 /// Each one stays open until a run needs it.
@@ -28,7 +27,7 @@ pub(crate) struct Trials {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct SharedTrial(Arc<Shared<Trial>>);
+pub(crate) struct SharedTrial(Arc<Record<Trial>>);
 
 /// The result of a run without faults.
 #[derive(Clone, Default)]
@@ -58,10 +57,7 @@ impl SharedTrial {
     }
 }
 
-/// The constant with the baseline that a run goes by.
-pub(super) struct BaselineOfRun(pub(super) SharedTrial);
-
-/// A constant that makes a run a trial.
+/// The settings and the progress of a trial.
 #[derive(Default)]
 pub(super) struct TrialRun {
     pub(super) result: SharedTrial,
@@ -109,10 +105,11 @@ impl Baselines {
         let (trials, memo) = (&suite.trial, Memo::default());
         calm.plan.heal.at_ns = Time::from_duration(suite.time_for_trial());
         let trial = Arc::new(TrialRun { result: trials.calm.clone(), is_short: true, ..TrialRun::default() });
-        let scenario = scenario
-            .with_constant(Arc::clone(&trial))
-            .with_constant(Arc::new(PointLog::new(calm.seed, Time::MAX)))
-            .with_constant(Arc::<SnapshotRequests>::default());
+        let scenario = scenario.with_context(|context| {
+            decode_requests(&calm, context);
+            HostContext::edit(&mut context.shared).snapshot_requests = Some(Arc::default());
+            SuiteContext::edit(&mut context.shared).trial = Some(Arc::clone(&trial));
+        });
         let progress = || {
             let [tests, requests] = [&trial.tests, &trial.requests].map(|count| count.load(Ordering::Relaxed));
             format!("{}: running the suite without faults; {tests} tests and {requests} requests so far", calm.scenario)
@@ -147,8 +144,9 @@ impl Baselines {
         // A job that waited for another one would look like a hang, so each one that comes too early makes the run itself.
         let Some(calm) = self.calm.as_ref().filter(|_| result.is_open()) else { return Ok(result) };
         let trial = Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() });
-        let outcome = reruns
-            .with_memo(&self.memo, |reruns| ControlRun::new(calm).with(Arc::clone(&trial)).with_requests().run(reruns));
+        let edit = |context: &mut RunContext| SuiteContext::edit(&mut context.shared).trial = Some(Arc::clone(&trial));
+        let outcome =
+            reruns.with_memo(&self.memo, |reruns| ControlRun::new(calm).with(edit).with_requests().run(reruns));
         let outcome = outcome.expect("the case of a trial fits its scenario");
         // A trial on the calm run halts by itself, too.
         if outcome.violation().is_some_and(|it| it.signature == HALTED) && result.is_open() {

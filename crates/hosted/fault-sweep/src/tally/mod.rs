@@ -16,8 +16,9 @@ mod suite;
 mod table;
 
 use campaign::tally::{Gap, Summary, Tally, Totals};
-use campaign::{Annex, Fields, HealthCheck, RunErrors, counted};
+use campaign::{Fields, HealthCheck, RunErrors, counted};
 use serde::{Deserialize, Serialize};
+use sim::Annex;
 
 pub use self::doubt::Doubt;
 pub use self::pairs::{PairReport, PairResult, PairTally, PairToOverlap};

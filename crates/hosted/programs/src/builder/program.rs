@@ -10,7 +10,9 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by, skip_test, with_search};
+use campaign::{
+    Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by, skip_test, with_real_inputs, with_search,
+};
 use fault_sweep::SweepSearch;
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
@@ -22,8 +24,8 @@ use sim::knobs::DATE_S;
 use sim::labels::is_reserved;
 use sim::scripting::wait_for_clients_at;
 use sim::{
-    AwaitedClients, BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness,
-    LivenessProperty, Plans, Property, Script, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
+    BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness, LivenessProperty,
+    Plans, Property, Script, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
 use super::eventually::Eventually;
@@ -37,9 +39,10 @@ use crate::context::{ProgramContext, version_position};
 use crate::diagnostics::ending::failure_of;
 use crate::host::blueprint::{BootArguments, ProcessBlueprint, SetupFn, Setups, SupervisedProcesses};
 use crate::host::containers::ContainerTracker;
+use crate::host::context::{HostContext, LogReset};
 use crate::host::conversations::ConnectionTableReset;
-use crate::host::errors::ErrorLogReset;
 use crate::host::first_start::FirstStartTracker;
+use crate::host::shared::exported_files;
 use crate::host::stranded::{ClientConnectionsReset, is_stranded};
 use crate::host::{Hosted, choices, real_files};
 use crate::launch::fingerprints;
@@ -537,14 +540,18 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let first_starts = (
             FirstStartTracker::new(has_executables && layout.hosts.is_none()),
             ContainerTracker::default(),
-            (ErrorLogReset, ConnectionTableReset, ClientConnectionsReset(has_linked_clients)),
+            (LogReset, ConnectionTableReset, ClientConnectionsReset(has_linked_clients)),
         );
         let scenario =
             builder.checks((answers, AssertionChecker, (MalformedRecordCheck::default(), first_starts))).build();
-        let awaited = Arc::new(AwaitedClients { is_excused: is_stranded });
-        let scenario = if has_linked_clients { scenario.with_constant(awaited) } else { scenario };
-        let scenario =
-            if scenario.spec().is_scripted { scenario.with_constant(Arc::new(layout.wording())) } else { scenario };
+        let is_scripted = scenario.spec().is_scripted;
+        let scenario = scenario.with_context(|context| {
+            context.awaited_clients = has_linked_clients.then_some(is_stranded);
+            context.shared_files = Some(exported_files);
+            if is_scripted {
+                context.wording = Arc::new(layout.wording());
+            }
+        });
         let scenario = match starts.accept(scenario) {
             Ok(scenario) => with_search(settled_by(scenario, malformed::settle), SweepSearch::default()),
             // Not in a closure: the panic would report its location in place of the caller's.
@@ -553,11 +560,12 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let (from_path, local_data) =
             setups.supervised.as_ref().map(|it| (it.from_path.clone(), it.local_data.clone())).unwrap_or_default();
         let scenario = if has_executables {
-            real_files::attach(
-                scenario,
+            let (inputs, watch) = real_files::watch(
                 versions,
                 RealFileTree { folders: folders.unwrap_or_default(), local_data, from_path },
-            )
+            );
+            with_real_inputs(scenario, inputs)
+                .with_context(|it| HostContext::edit(&mut it.shared).real_files = Some(watch))
         } else {
             scenario
         };
@@ -578,8 +586,9 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !is_reserved(knob)).collect();
         let route = RelaunchCommand::here(name);
         let is_outdated = route.is_taken_again() && has_captures;
-        let scenario =
-            ProcessBlueprint { layout, setups, knobs, has_executables, are_executables, route }.attach(scenario);
+        let blueprint =
+            ProcessBlueprint { layout, setups, knobs, has_executables, are_executables, route }.register(name);
+        let scenario = scenario.with_context(|it| HostContext::edit(&mut it.shared).blueprint = Some(blueprint));
         if is_outdated { refusing_given_seeds(scenario, OUTDATED_CAPTURES) } else { scenario }
     }
 

@@ -13,7 +13,7 @@ use campaign::{BoxedBuilder, Scenario, boxed};
 use os::message::{Exit, Stream};
 use sim::labels::RECOVERY;
 use sim::{
-    BoxedChecks, Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time,
+    BoxedChecks, Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunState, Shared, Time,
     WarmUp, after_warm_up,
 };
 
@@ -133,7 +133,7 @@ struct SharedStartupState {
 }
 
 fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut SharedStartupState) -> T) -> T {
-    match io.context().lock() {
+    match io.shared().lock() {
         Some(mut run) => action(&mut run),
         // A program without a warm-up has nothing to wait for.
         None => action(&mut SharedStartupState::default()),
@@ -161,12 +161,12 @@ impl ProgramMachine {
             std::mem::replace(count, *count + u32::from(must_wait || !init.is_empty()))
         });
         if must_wait {
-            (setups.of(place, io.context()).running(&[]), Some(self.wait(io)))
+            (setups.of(place, io.shared()).running(&[]), Some(self.wait(io)))
         } else if !init.is_empty() {
-            (setups.of(place, io.context()).running(init), Some(self.initialise(io)))
+            (setups.of(place, io.shared()).running(init), Some(self.initialise(io)))
         } else {
             take_calls(place, io);
-            (setups.of(place, io.context()), self.group.map(|group| self.watch(group, io)))
+            (setups.of(place, io.shared()), self.group.map(|group| self.watch(group, io)))
         }
     }
 
@@ -279,8 +279,8 @@ impl Liveness<Vocabulary> for NodeRecoveryProperty {
             SharedStartupState { startup, has_warm_up: case.warm_up().is_some(), ..SharedStartupState::default() };
     }
 
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.run);
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.run);
     }
 
     fn readiness(&self) -> WarmUp {

@@ -85,7 +85,7 @@ impl DiskUseOfRequests {
 }
 
 pub(crate) fn on_data(from: NodeId, io: &Io<'_, Vocabulary>) {
-    let Some(mut activity) = io.context().lock::<RunActivity>() else { return };
+    let Some(mut activity) = io.shared().lock::<RunActivity>() else { return };
     activity.has_traffic |= are_faults_on(io);
     if from.is_client() == io.id().is_client() {
         return;
@@ -101,13 +101,13 @@ pub(crate) fn on_data(from: NodeId, io: &Io<'_, Vocabulary>) {
 
 /// Notes that the command `check` starts inside this node.
 pub fn on_check(io: &Io<'_, Vocabulary>) {
-    if let Some(mut activity) = io.context().lock::<RunActivity>() {
+    if let Some(mut activity) = io.shared().lock::<RunActivity>() {
         activity.requests.open.insert((io.id(), io.id()), DiskEffect::None);
     }
 }
 
 pub(crate) fn on_disk(output: &DiskOutput, io: &Io<'_, Vocabulary>) {
-    let Some(mut activity) = io.context().lock::<RunActivity>() else { return };
+    let Some(mut activity) = io.shared().lock::<RunActivity>() else { return };
     match output {
         DiskOutput::Write(..) if io.id().is_client() => activity.has_notes |= !io.is_healed(),
         DiskOutput::Write(..) => {
@@ -124,7 +124,7 @@ pub(crate) fn on_disk(output: &DiskOutput, io: &Io<'_, Vocabulary>) {
 }
 
 pub(crate) fn on_port(io: &Io<'_, Vocabulary>) {
-    if let Some(mut activity) = io.context().lock::<RunActivity>() {
+    if let Some(mut activity) = io.shared().lock::<RunActivity>() {
         activity.has_open_port = true;
     }
 }

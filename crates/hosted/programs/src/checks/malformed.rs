@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Caveats, Checks, Claim, Class, End, Finding, Io, NOT_SIMULATED, NodeId, Outcome, RunContext, RunState};
+use sim::{Caveats, Checks, Claim, Class, End, Finding, Io, NOT_SIMULATED, NodeId, Outcome, RunState, Shared};
 
 use crate::vocabulary::Vocabulary;
 
@@ -22,14 +22,14 @@ struct MalformedRecords {
 
 /// `refusal` is a sentence without its subject.
 pub(super) fn note(refusal: String, io: &Io<'_, Vocabulary>) {
-    if let Some(mut refusals) = io.context().lock::<MalformedRecords>() {
+    if let Some(mut refusals) = io.shared().lock::<MalformedRecords>() {
         refusals.first.get_or_insert_with(|| format!("{} {refusal}", io.id()));
     }
 }
 
 /// Notes a refusal that holds unless this boot writes more.
 pub(super) fn suspect(refusal: Option<String>, io: &Io<'_, Vocabulary>) {
-    let Some(mut refusals) = io.context().lock::<MalformedRecords>() else { return };
+    let Some(mut refusals) = io.shared().lock::<MalformedRecords>() else { return };
     match refusal {
         Some(refusal) => refusals.suspected.insert((io.id(), io.incarnation()), format!("{} {refusal}", io.id())),
         None => refusals.suspected.remove(&(io.id(), io.incarnation())),
@@ -47,8 +47,8 @@ pub(crate) fn settle(outcome: &mut Outcome) {
 }
 
 impl Checks<Vocabulary> for MalformedRecordCheck {
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.0);
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.0);
     }
 
     fn add_caveats(&self, caveats: &mut Caveats) {

@@ -7,17 +7,17 @@ use std::panic::{self, AssertUnwindSafe};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::{Scenario, refuse_mistake};
+use campaign::{RunRequest, refuse_mistake};
 use os::inputs::{hosts_file, resolver_file};
 use os::zone::Zone;
 use serde::{Deserialize, Serialize};
-use sim::{Io, NodeId, OperationId, RunContext};
+use sim::{Io, NodeId, OperationId, Shared};
 
 use super::contacts::ClientContactCounter;
 use super::errors::ErrorWatch;
-use super::points::InjectionPoints;
+use super::points::{InjectionPoints, Recording};
 use super::supervisor::Supervisor;
-use super::{disk, redis, script};
+use super::{disk, redis};
 use crate::context::{self, ClientCall, Host, ProgramContext, version_position};
 use crate::launch::container::ContainerSettings;
 use crate::launch::fingerprints::CopiedFiles;
@@ -38,7 +38,7 @@ const CALLS_MAX: usize = 10_000_000;
 const NO_BYTECODE: (&str, &str) = ("PYTHONDONTWRITEBYTECODE", "1");
 
 /// Returns the set-up of a process.
-pub(crate) type SetupFn = Box<dyn Fn(&ProgramContext, &RunContext) -> Setup + Send + Sync>;
+pub(crate) type SetupFn = Box<dyn Fn(&ProgramContext, &Shared) -> Setup + Send + Sync>;
 
 /// The set-ups of a scenario.
 #[derive(Default)]
@@ -112,8 +112,12 @@ pub(crate) struct PreparedProcess {
 }
 
 /// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
-pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
-    let blueprint = ProcessBlueprint::of(io).unwrap_or_else(|| {
+pub(super) fn prepare(
+    blueprint: Option<Arc<ProcessBlueprint>>,
+    recording: &Recording,
+    io: &mut Io<'_, Vocabulary>,
+) -> PreparedProcess {
+    let blueprint = blueprint.or_else(|| ProcessBlueprint::first_named(io.scenario())).unwrap_or_else(|| {
         let line = format!("has no program: expected a call of `Program::build` for the name `{}`", io.scenario());
         sim::not_simulated(&line, "")
     });
@@ -124,13 +128,13 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     let mut place = blueprint.place(io);
     if place.group().is_some() {
         sim::remark(sim::Remark::HostName { node: io.id(), name: place.host().name.clone() });
-        io.context().get::<sim::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
+        io.context().probe.as_ref().inspect(|probe| probe.name(io.id(), &place.host().name));
     }
     let (mut setup, supervisor) = if let Some(supervised) = &blueprint.setups.supervised {
         (supervised.start)(&mut place, &blueprint.setups, io)
     } else {
         take_calls(&mut place, io);
-        (blueprint.setups.of(&place, io.context()), None)
+        (blueprint.setups.of(&place, io.shared()), None)
     };
     let program = &place.group().unwrap_or(io.scenario()).to_owned();
     let runs_main = supervisor.as_ref().is_none_or(|supervisor| supervisor.runs_main());
@@ -172,14 +176,14 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     let errors =
         (is_server && !place.is_client).then(|| ErrorWatch::new(program.clone(), place.host().name.clone(), io));
     let is_of_harness = supervisor.as_ref().is_some_and(|it| it.is_workload() || (it.is_spared() && !it.is_server()));
-    let points = InjectionPoints::new(layout, is_of_harness, io);
+    let points = InjectionPoints::new(layout, is_of_harness, recording, io);
     points.iter().for_each(|points| points.on_boot(redis::has_memory_limit(&launch, &files), io));
     PreparedProcess {
         errors: errors.flatten(),
         process: BootRunner::new(
             blueprint.route.nursery(),
             container.memory_limit(is_executable),
-            io.context().get(),
+            RunRequest::of(io.shared()).memo.clone().map(Arc::new),
             io.follows_boot_seed() || supervisor.as_ref().is_some_and(|it| it.seed_of_tests().is_some()),
         ),
         hosts,
@@ -223,16 +227,16 @@ pub fn take_calls(place: &mut ProgramContext, io: &mut Io<'_, Vocabulary>) {
 }
 
 impl ProcessBlueprint {
-    /// Gives this blueprint to the runs of its scenario. A name would not be enough, because two scenarios can have the same.
-    pub(crate) fn attach(self, scenario: Scenario) -> Scenario {
+    /// Keeps the first blueprint of each name. A run gets its own from its context, because two scenarios can have the same name.
+    pub(crate) fn register(self, name: &str) -> Arc<ProcessBlueprint> {
         let blueprint = Arc::new(self);
         let mut first = FIRST.lock().unwrap_or_else(PoisonError::into_inner);
-        first.entry(scenario.name().to_owned()).or_insert_with(|| Arc::clone(&blueprint));
-        scenario.with_constant(blueprint)
+        first.entry(name.to_owned()).or_insert_with(|| Arc::clone(&blueprint));
+        blueprint
     }
 
-    fn of(io: &Io<'_, Vocabulary>) -> Option<Arc<ProcessBlueprint>> {
-        io.context().get().or_else(|| FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(io.scenario()).cloned())
+    fn first_named(name: &str) -> Option<Arc<ProcessBlueprint>> {
+        FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(name).cloned()
     }
 
     fn hosts(&self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> (Vec<(String, Ipv4Addr)>, Option<Zone>) {
@@ -277,20 +281,20 @@ impl ProcessBlueprint {
             is_client: io.id().is_client(),
             calls: Vec::new(),
             first_final_call,
-            heal_after: if io.is_warming_up() || script::is_scripted(io) { context::UNKNOWN } else { io.until_heal() },
+            heal_after: if io.is_warming_up() || io.is_scripted() { context::UNKNOWN } else { io.until_heal() },
         }
     }
 }
 
 impl Setups {
     /// Returns the set-up that a `Program` has for a process.
-    pub(crate) fn of(&self, place: &ProgramContext, context: &RunContext) -> Setup {
+    pub(crate) fn of(&self, place: &ProgramContext, shared: &Shared) -> Setup {
         let Setups { of_groups, of_other_nodes, of_clients, .. } = self;
         let of_group = place.group.and_then(|group| of_groups[group].as_ref());
         let setup = if place.is_client { of_clients.as_ref() } else { of_group.or(of_other_nodes.as_ref()) };
         // The engine would blame the program for the panic, and shrink and store the case.
         let setup =
-            panic::catch_unwind(AssertUnwindSafe(|| setup.map(|setup| setup(place, context)).unwrap_or_default()));
+            panic::catch_unwind(AssertUnwindSafe(|| setup.map(|setup| setup(place, shared)).unwrap_or_default()));
         setup.unwrap_or_else(|payload| {
             sim::not_simulated(&format!("has a set-up that panicked: {}", message(&*payload)), "")
         })

@@ -5,22 +5,24 @@ use os::message::Boot;
 use sim::Io;
 use sim::sweep::add_work;
 
+use super::alarm::Alarm;
 use super::blueprint::{PreparedProcess, prepare};
 use super::captions::SegmentAnnotator;
 use super::containers::RunningContainerGuard;
+use super::context::HostContext;
 use super::conversations::ConnectionTracker;
 use super::disk::Disk;
 use super::exit::ExitPolicy;
 use super::experiment::Participant;
 use super::hidden_files::HiddenFileWatch;
-use super::listener::{OutputEvent, OutputListener};
+use super::listener::OutputEvent;
 use super::proxy::FaultProxy;
 use super::script::{self, VisibleState};
 use super::search_path::MissingProgramWatch;
 use super::shared::VolumeHandle;
 use super::supervisor::LineBufferedSupervisor;
 use super::transport::{ProcessChannel, encode, is_healed, until_heal_ns};
-use super::{BOOT_WORK, Hosted, breakpoints, choices, delays, errors, real_files, restart};
+use super::{BOOT_WORK, Hosted, breakpoints, choices, delays, errors, real_files};
 use crate::checks::assertions;
 use crate::diagnostics::output::ProcessOutput;
 use crate::diagnostics::sanitizer::ReportScanner;
@@ -33,6 +35,8 @@ impl Hosted {
         captions: SegmentAnnotator,
         io: &mut Io<'_, Vocabulary>,
     ) -> Hosted {
+        let context = HostContext::of(io.shared());
+        let watch = context.real_files.as_deref();
         super::vanished::on_boot(io);
         super::stranded::on_boot(io);
         let PreparedProcess {
@@ -49,13 +53,13 @@ impl Hosted {
             contacts,
             points,
             errors,
-        } = prepare(io);
+        } = prepare(context.blueprint.clone(), &context.recording, io);
         add_work(io, BOOT_WORK);
         choices::decide_failed_pages(io);
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
         sim::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
-        let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
+        let is_watched = sim::takes_notes() || context.listener.is_some();
         let gets_hints = is_executable && container.image.is_none() && container.project.is_none() && is_watched;
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
@@ -68,7 +72,7 @@ impl Hosted {
         let mut hosted = Hosted {
             own: io.id(),
             addresses,
-            transport: ProcessChannel::new(process, started_ns, io),
+            transport: ProcessChannel::new(process, started_ns, context.snapshot_requests.clone(), io),
             exit_policy: ExitPolicy::new(container.stop_signal),
             keys,
             disk: Disk::default(),
@@ -80,25 +84,29 @@ impl Hosted {
             errors,
             search_path: gets_hints.then(MissingProgramWatch::default),
             hidden_files: (gets_hints && !container.is_in_project)
-                .then(|| HiddenFileWatch::new(real_files::folders(io))),
+                .then(|| HiddenFileWatch::new(real_files::folders(watch))),
             assertions: assertions::AssertionReader::default(),
             supervision: supervisor.map(LineBufferedSupervisor::new),
-            restart: restart::pending(io),
-            experiment: Participant::new(is_client, io),
-            incident: errors::alarm_of_judged(io),
+            restart: context.restarts.get(&io.id()).and_then(|time| Alarm::at(*time, io)),
+            experiment: context
+                .experiment
+                .clone()
+                .zip(context.recording.transcript.clone())
+                .map(|(experiment, transcript)| Participant::new(experiment, transcript, is_client, io)),
+            incident: context.incident.as_ref().and_then(|incident| errors::alarm_of_judged(incident, io)),
             contacts,
             points,
             conversations: ConnectionTracker::new(io),
             proxy: FaultProxy::default(),
             captions,
-            listener: io.context().get(),
+            listener: context.listener.clone(),
             is_visited: false,
             has_synced: false,
             has_image: container.image.is_some(),
         };
         hosted.show(OutputEvent::Boot(io.incarnation()), io);
         let behaviour = hosted.seed_of_tests().map_or_else(|| choices::behaviour(io), delays::behaviour);
-        let real = real_files::settings(is_executable, &container, io);
+        let real = real_files::settings(is_executable, &container, watch, io);
         let boot = Boot {
             seed: behaviour.seed,
             breakpoints: if is_executable { breakpoints::of_case(&behaviour, io) } else { Default::default() },

@@ -1,7 +1,6 @@
 //! Who calls whom in a run, and which request each node is serving. Only a run that watches its points follows that.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use sim::sweep::Purpose;
 use sim::{NodeId, content_hash};
@@ -16,10 +15,6 @@ const SERVED_MAX: usize = 64;
 
 /// A program with more different requests sends random names.
 const ROUTES_MAX: usize = 4_096;
-
-/// A constant in the context of a run.
-#[derive(Default)]
-pub(super) struct SharedCallGraph(Mutex<CallGraph>);
 
 #[derive(Default)]
 pub(super) struct CallGraph {
@@ -62,12 +57,6 @@ pub(super) struct RequestContext {
     pub(super) words: String,
     /// That of the served request.
     pub(super) purpose: Purpose,
-}
-
-impl SharedCallGraph {
-    pub(super) fn lock(&self) -> MutexGuard<'_, CallGraph> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 impl CallGraph {

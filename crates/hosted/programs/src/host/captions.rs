@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Caption, Io, LiveTrace};
+use sim::{Caption, Io};
 
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::{Connection, Content, Packet, Segment};
@@ -19,7 +19,7 @@ impl SegmentAnnotator {
             return;
         }
         // Users keep snapshots of the other traces.
-        let is_named = io.context().get::<LiveTrace>().is_some();
+        let is_named = io.context().is_live;
         if is_named {
             io.caption(Caption::Connection(name(segment.connection)));
         }

@@ -1,6 +1,6 @@
 //! The connections that a program has opened, for the report of a failure. Only a run with a trace follows them.
 
-use campaign::{ErrorLog, OpenConnection};
+use campaign::{OpenConnection, RunRequest};
 use decoders::{DecodedMessage, MessageKind};
 use sim::{Io, NodeId};
 
@@ -16,7 +16,7 @@ pub(super) fn follow(peer: NodeId, packet: &Packet, decoded: &[DecodedMessage], 
     if !sim::takes_notes() || connection.opener != io.id() {
         return;
     }
-    let Some(log) = io.context().get::<ErrorLog>() else { return };
+    let Some(log) = &RunRequest::of(io.shared()).errors else { return };
     let (all, key) = (&mut log.lock().connections, (io.id(), connection.boot, connection.number));
     match (content, all.get_mut(&key)) {
         (Content::Accept, None) => {

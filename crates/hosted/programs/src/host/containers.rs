@@ -8,12 +8,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 use std::time::Duration;
 
 use os::message::Input;
 use os::zone::Zone;
-use sim::{Checks, Io, RunContext, RunState};
+use sim::{Checks, Io, RunState, Shared};
 
 use crate::vocabulary::Vocabulary;
 
@@ -43,15 +43,15 @@ enum DownReason {
 /// The entry of one boot. The container stops when it is dropped.
 pub(super) struct RunningContainerGuard {
     own: Ipv4Addr,
-    states: Arc<Mutex<ContainerStates>>,
+    states: RunState<ContainerStates>,
     awaits_port: bool,
     /// The absent containers, as its kernel knows them.
     known: Vec<Ipv4Addr>,
 }
 
 impl Checks<Vocabulary> for ContainerTracker {
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.0);
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.0);
     }
 }
 
@@ -63,7 +63,7 @@ impl RunningContainerGuard {
         zone: &mut Zone,
         io: &Io<'_, Vocabulary>,
     ) -> Option<RunningContainerGuard> {
-        let states = io.context().get()?;
+        let states = io.shared().state()?;
         let mut presence = RunningContainerGuard { own, states, awaits_port: false, known: Vec::new() };
         presence.awaits_port = {
             let mut states = presence.lock();
@@ -95,7 +95,7 @@ impl RunningContainerGuard {
     }
 
     fn lock(&self) -> MutexGuard<'_, ContainerStates> {
-        self.states.lock().unwrap_or_else(PoisonError::into_inner)
+        self.states.lock()
     }
 }
 

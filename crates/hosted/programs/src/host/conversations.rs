@@ -4,17 +4,16 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
-use campaign::ForReport;
+use campaign::RunRequest;
 use decoders::{ConnectionDecoder, DecodedMessage, Session, Side};
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
 use sim::sweep::{FaultPlace, watches_points};
-use sim::{Caption, Checks, DependencyFaults, Io, RunContext, SegmentKind, Time};
+use sim::{Caption, Checks, DependencyFaults, Io, RunState, SegmentKind, Shared, Time};
 
-use super::calls::SharedCallGraph;
-use super::transcript::SharedTranscript;
+use super::calls::CallGraph;
 use super::vanished::VanishedClients;
 use crate::vocabulary::Vocabulary;
 
@@ -29,16 +28,14 @@ const TEXTS_MAX: usize = 16;
 pub(crate) struct ConnectionTableReset;
 
 impl Checks<Vocabulary> for ConnectionTableReset {
-    fn share_state(&self, context: &mut RunContext) {
-        context.insert(Arc::<ConnectionTable>::default());
-        context.insert(Arc::<SharedCallGraph>::default());
-        context.insert(Arc::<VanishedClients>::default());
-        context.get::<SharedTranscript>().iter().for_each(|transcript| _ = transcript.take());
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&RunState::<ConnectionTable>::default());
+        shared.add(&RunState::<CallGraph>::default());
+        shared.add(&RunState::<VanishedClients>::default());
     }
 }
 
-#[derive(Default)]
-struct ConnectionTable(Mutex<BTreeMap<Connection, TrackedConnection>>);
+type ConnectionTable = BTreeMap<Connection, TrackedConnection>;
 
 struct TrackedConnection {
     server: Ipv4Addr,
@@ -86,19 +83,19 @@ pub(super) struct IdleConnection {
 }
 
 pub(super) struct ConnectionTracker {
-    shared: Arc<ConnectionTable>,
+    shared: RunState<ConnectionTable>,
     is_for_report: bool,
 }
 
 impl ConnectionTracker {
     pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<ConnectionTracker> {
-        let is_for_report = sim::takes_notes() && io.context().get::<ForReport>().is_some();
-        let shared = io.context().get().filter(|_| is_for_report || watches_points(io))?;
+        let is_for_report = sim::takes_notes() && RunRequest::of(io.shared()).is_for_report;
+        let shared = io.shared().state().filter(|_| is_for_report || watches_points(io))?;
         Some(ConnectionTracker { shared, is_for_report })
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<Connection, TrackedConnection>> {
-        self.shared.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.lock()
     }
 
     /// Takes a write before its segments. Unless a decoder will name its message, returns the bytes that do, with the length of all.

@@ -6,9 +6,9 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{ErrorLog, IncidentKind, IncidentRules, ServerError};
+use campaign::{ErrorLog, IncidentKind, RunRequest, ServerError};
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
-use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
+use sim::{Io, Signal, Time, content_hash};
 
 use super::alarm::Alarm;
 use super::exit::ExitVerdict;
@@ -28,19 +28,6 @@ const WORKER_MIN: Duration = Duration::from_secs(1);
 /// The different lines of a boot that are remembered, and the earlier keys of a traceback.
 const LINES_MAX: usize = 256;
 const HEADS_MAX: usize = 64;
-
-/// Empties the log for each attempt at a run. A scenario that runs without a campaign gets one.
-#[derive(Clone, Copy)]
-pub(crate) struct ErrorLogReset;
-
-impl Checks<Vocabulary> for ErrorLogReset {
-    fn share_state(&self, context: &mut RunContext) {
-        match context.get::<ErrorLog>() {
-            Some(log) => _ = log.take(),
-            None => context.insert(Arc::<ErrorLog>::default()),
-        }
-    }
-}
 
 /// The state of a server when something happens to it.
 #[derive(Clone, Copy)]
@@ -119,7 +106,7 @@ pub(super) struct ErrorWatch {
 
 impl ErrorWatch {
     pub(super) fn new(service: String, host: String, io: &Io<'_, Vocabulary>) -> Option<ErrorWatch> {
-        let log = io.context().get::<ErrorLog>()?;
+        let log = RunRequest::of(io.shared()).errors.clone()?;
         log.lock().watch(io.id(), &service);
         let awaited = io.case().learned.incident;
         Some(ErrorWatch {
@@ -369,7 +356,7 @@ fn incident_without_error(
 }
 
 pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
-    if let Some(log) = io.context().get::<ErrorLog>() {
+    if let Some(log) = &RunRequest::of(io.shared()).errors {
         log.lock().add(error);
     }
 }
@@ -377,33 +364,29 @@ pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
 /// Returns the incident that a suite has just reported, if the case ends there.
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
     let key = io.case().learned.incident.filter(|_| io.id().is_client())?;
-    io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.has_key(key)).cloned()
+    RunRequest::of(io.shared()).errors.as_ref()?.lock().last_of(io.id()).filter(|error| error.has_key(key)).cloned()
 }
 
-/// A constant that ends the run at an incident, which further runs have proved.
-pub struct JudgedIncident(pub ServerError);
-
-/// That incident, once the run has ended at it.
+/// The incident that further runs have proved, once the run has ended at it.
 #[derive(Clone, Default)]
 pub(crate) struct FinalIncident(pub(crate) Option<ServerError>);
 
-pub(super) fn alarm_of_judged(io: &Io<'_, Vocabulary>) -> Option<Alarm> {
-    let incident = io.context().get::<JudgedIncident>().filter(|it| it.0.node == io.id())?;
-    Some(Alarm::at(incident.0.time, io).unwrap_or_else(|| fail_as_judged(io)))
+pub(super) fn alarm_of_judged(incident: &ServerError, io: &Io<'_, Vocabulary>) -> Option<Alarm> {
+    (incident.node == io.id()).then(|| Alarm::at(incident.time, io).unwrap_or_else(|| fail_as_judged(incident, io)))
 }
 
-pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
-    let incident = io.context().get::<JudgedIncident>().expect("it has set the alarm");
-    report_of_suite(incident.0.clone(), io);
-    if let Some(mut last) = io.context().lock::<FinalIncident>() {
-        last.0 = Some(incident.0.clone());
+pub(super) fn fail_as_judged(incident: &ServerError, io: &Io<'_, Vocabulary>) -> ! {
+    report_of_suite(incident.clone(), io);
+    if let Some(mut last) = io.shared().lock::<FinalIncident>() {
+        last.0 = Some(incident.clone());
     }
-    fail(incident.0.clone(), io)
+    fail(incident.clone(), io)
 }
 
 /// Ends the run at an incident.
 pub(super) fn fail(error: ServerError, io: &Io<'_, Vocabulary>) -> ! {
     let kind = error.incident.expect("only an incident is awaited");
-    let severity = error.severity(io.context().get_ref::<IncidentRules>().map_or(&[], |rules| &rules.fail_on));
+    let rules = RunRequest::of(io.shared()).incident_rules.as_ref();
+    let severity = error.severity(rules.map_or(&[], |rules| &rules.fail_on));
     sim::fail_with(kind.signature(severity), sim::Claim::Incident { kind: kind.name(), sentence: error.sentence })
 }

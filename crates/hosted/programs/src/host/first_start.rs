@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Checks, Io, NodeId, Remark, RunContext, RunState};
+use sim::{Checks, Io, NodeId, Remark, RunState, Shared};
 
 use crate::vocabulary::Vocabulary;
 
@@ -29,8 +29,8 @@ impl FirstStartTracker {
 }
 
 impl Checks<Vocabulary> for FirstStartTracker {
-    fn share_state(&self, context: &mut RunContext) {
-        self.0.iter().for_each(|nodes| context.share(nodes));
+    fn share_state(&self, shared: &mut Shared) {
+        self.0.iter().for_each(|nodes| shared.add(nodes));
     }
 }
 
@@ -40,21 +40,21 @@ pub(super) fn on_children(io: &Io<'_, Vocabulary>) {
     let is_exposed = io.incarnation() == 1 && !io.is_spared() && !io.is_warming_up();
     if has_company
         && is_exposed
-        && let Some(mut nodes) = io.context().lock::<NodePhases>()
+        && let Some(mut nodes) = io.shared().lock::<NodePhases>()
     {
         nodes.0.entry(io.id()).or_insert(FirstStartPhase::Preparing);
     }
 }
 
 pub(super) fn on_port(io: &Io<'_, Vocabulary>) {
-    if let Some(mut nodes) = io.context().lock::<NodePhases>() {
+    if let Some(mut nodes) = io.shared().lock::<NodePhases>() {
         nodes.0.insert(io.id(), FirstStartPhase::HasOpenedPort);
     }
 }
 
 /// Takes an exit with an error. The hint is a remark, so it changes no digest.
 pub(super) fn on_failure(io: &mut Io<'_, Vocabulary>) {
-    let phase = io.context().lock::<NodePhases>().and_then(|nodes| nodes.0.get(&io.id()).copied());
+    let phase = io.shared().lock::<NodePhases>().and_then(|nodes| nodes.0.get(&io.id()).copied());
     if io.incarnation() > 1 && phase == Some(FirstStartPhase::Preparing) {
         let text = "its first start opened no port; if a fault cut short a command that prepares the disk, such as `initdb`, \
              move this command to `init`, which no fault strikes";

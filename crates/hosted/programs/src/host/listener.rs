@@ -5,7 +5,7 @@ use sim::{Io, NodeId, Time};
 
 use crate::vocabulary::Vocabulary;
 
-/// A constant of a scenario. It does not change a run, but it may [end](sim::halt()) it.
+/// Watches the programs of a scenario. It does not change a run, but it may [end](sim::halt()) it.
 pub struct OutputListener {
     pub traces_calls: bool,
     pub watch: Box<OutputCallback>,

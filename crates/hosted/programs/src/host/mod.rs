@@ -5,10 +5,11 @@
 //! | here | the process that the engine calls |
 //! | `boot` | the first message to that process |
 //! | `outputs` | what the engine does for each output of a step |
+//! | `context` | what the scenario and the judges give to the programs of a run |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
 //! | `script` | what a script can see of a node, and the requests of a client |
-//! | `restart`, `experiment` | the restart of a control run, and the steps of an experiment after a fault |
+//! | `experiment` | the steps of an experiment after a fault |
 //! | `alarm` | a time of the run at which a process wants a call |
 //! | `visit` | the command of `squall exec` |
 //! | `listener` | shows the programs to a command while they run |
@@ -51,6 +52,7 @@ pub mod choices;
 mod connections;
 mod contacts;
 pub(crate) mod containers;
+pub mod context;
 pub(crate) mod conversations;
 pub mod delays;
 pub mod disk;
@@ -69,7 +71,6 @@ pub mod points;
 mod proxy;
 pub mod real_files;
 mod redis;
-pub mod restart;
 mod script;
 mod search_path;
 pub mod shared;
@@ -94,6 +95,7 @@ use self::alarm::Alarm;
 use self::captions::SegmentAnnotator;
 use self::contacts::ClientContactCounter;
 use self::containers::RunningContainerGuard;
+use self::context::HostContext;
 use self::conversations::ConnectionTracker;
 use self::disk::Disk;
 use self::errors::{ErrorWatch, ServerStatus};
@@ -414,7 +416,12 @@ impl Hosted {
 
     fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
         if let Some(alarm) = self.incident {
-            self.incident = Some(alarm.unless_due(io).unwrap_or_else(|| errors::fail_as_judged(io)));
+            self.incident = Some(alarm.unless_due(io).unwrap_or_else(|| {
+                errors::fail_as_judged(
+                    HostContext::of(io.shared()).incident.as_ref().expect("it has set the alarm"),
+                    io,
+                )
+            }));
         }
         self.take_part_in_experiment(io);
         if io.is_suspended() || self.is_stopped(io) {
@@ -543,7 +550,10 @@ impl Hosted {
                     let name = self.hidden_files.as_mut().and_then(|hidden| hidden.on_miss(&path));
                     self.explain_hidden(name, io);
                 }
-                (access, _) => real_files::take(access, io),
+                (access, _) => {
+                    let watch = HostContext::of(io.shared()).real_files.as_deref();
+                    real_files::take(access, watch, self.listener.as_deref(), io);
+                }
             }
         }
         // At its first boot, a program can read only what it has just written.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use campaign::ErrorLog;
+use campaign::{ErrorLog, RunRequest};
 use fault_sweep::{DependencyRequest, RequestTimings};
 use sim::{Io, RequestId};
 
@@ -15,9 +15,6 @@ pub const RESUMED: &str = "sim.periodic_request";
 /// The late requests from which a control run knows their pace.
 const CONTROL_REQUESTS: u32 = 4;
 
-/// The constant of a control run, which waits for several late requests.
-pub struct ControlRunSettings;
-
 pub(super) struct RequestRecorder {
     log: Arc<ErrorLog>,
     awaited: Option<RequestId>,
@@ -25,9 +22,13 @@ pub(super) struct RequestRecorder {
 }
 
 impl RequestRecorder {
-    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<RequestRecorder> {
-        let late_min = if io.context().get::<ControlRunSettings>().is_some() { CONTROL_REQUESTS } else { 0 };
-        Some(RequestRecorder { log: io.context().get()?, awaited: io.case().mode.awaited_request, late_min })
+    pub(super) fn new(is_control: bool, io: &Io<'_, Vocabulary>) -> Option<RequestRecorder> {
+        let late_min = if is_control { CONTROL_REQUESTS } else { 0 };
+        Some(RequestRecorder {
+            log: RunRequest::of(io.shared()).errors.clone()?,
+            awaited: io.case().mode.awaited_request,
+            late_min,
+        })
     }
 
     pub(super) fn record(&mut self, request: &DependencyRequest<'_>, io: &mut Io<'_, Vocabulary>) {

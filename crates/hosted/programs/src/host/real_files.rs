@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::{ReadFiles, RealInputs, Scenario, with_real_inputs};
+use campaign::{RealInputs, RunRequest};
 use os::inputs::{Access, RealSettings};
 use sim::Io;
 
@@ -23,28 +23,32 @@ pub const WITHOUT_DATA: [&str; 3] = ["/etc", "/run", "/var/log"];
 
 const WARNINGS_MAX: usize = 3;
 
-/// A constant of each scenario with executables.
-struct RealFileWatch {
+/// Warns of writes among real files.
+pub(crate) struct RealFileWatch {
     tree: RealFileTree,
     /// The folders that have had their warning.
     warned: Mutex<BTreeSet<String>>,
 }
 
 /// Watches the executables of a scenario. A scenario file has [folders](RealSettings::folders).
-pub(crate) fn attach(scenario: Scenario, versions: BTreeMap<String, u64>, tree: RealFileTree) -> Scenario {
+pub(crate) fn watch(versions: BTreeMap<String, u64>, tree: RealFileTree) -> (RealInputs, Arc<RealFileWatch>) {
     let (selects, hashes) = (tree.clone(), tree.clone());
     let inputs = RealInputs::new(versions, move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
-    with_real_inputs(scenario, inputs).with_constant(Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
+    (inputs, Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
 }
 
 /// Returns the real folders that a node sees as that of its scenario.
-pub(super) fn folders(io: &Io<'_, Vocabulary>) -> Vec<String> {
-    let watch = io.context().get::<RealFileWatch>();
+pub(super) fn folders(watch: Option<&RealFileWatch>) -> Vec<String> {
     watch.map(|watch| watch.tree.folders.clone()).unwrap_or_default()
 }
 
 /// A linked program reports nothing: it shares its heap with the kernel, so a list would change its addresses.
-pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &Io<'_, Vocabulary>) -> RealSettings {
+pub(super) fn settings(
+    is_executable: bool,
+    container: &ContainerSettings,
+    watch: Option<&RealFileWatch>,
+    io: &Io<'_, Vocabulary>,
+) -> RealSettings {
     // The digest of an image stands for all its files.
     if container.image.is_some() {
         return RealSettings { image: container.image.clone(), ..RealSettings::default() };
@@ -52,31 +56,38 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
 
     RealSettings {
         has_own_hosts: container.has_own_hosts(),
-        folders: folders(io),
+        folders: folders(watch),
         is_in_project: container.is_in_project,
         project: container.project.clone(),
-        local_data: io.context().get::<RealFileWatch>().map(|watch| watch.tree.local_data.clone()).unwrap_or_default(),
+        local_data: watch.map(|watch| watch.tree.local_data.clone()).unwrap_or_default(),
         cases: container.cases.clone(),
-        reports_reads: is_executable && io.context().get_ref::<ReadFiles>().is_some(),
+        reports_reads: is_executable && RunRequest::of(io.shared()).read_files.is_some(),
         reports_writes: is_executable && container.project.is_none(),
         image: None,
     }
 }
 
-pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
+pub(super) fn take(
+    access: Access,
+    watch: Option<&RealFileWatch>,
+    listener: Option<&OutputListener>,
+    io: &Io<'_, Vocabulary>,
+) {
     let (path, is_new) = match access {
-        Access::Read(path) => return io.context().get_ref::<ReadFiles>().map_or((), |files| files.add(path)),
+        Access::Read(path) => {
+            return RunRequest::of(io.shared()).read_files.as_ref().map_or((), |files| files.add(path));
+        }
         Access::Changed(path) => (path, false),
         Access::Created(path) => (path, true),
         Access::Withheld(path) => return local_data::announce(path.as_ref()),
         Access::Started(_) | Access::Missed(_) => return,
     };
-    let (Some(watch), Some((folder, _))) = (io.context().get::<RealFileWatch>(), path.rsplit_once('/')) else { return };
+    let (Some(watch), Some((folder, _))) = (watch, path.rsplit_once('/')) else { return };
     let is_below = |above: &str| Path::new(folder).starts_with(above);
     let has_no_data =
         || WITHOUT_DATA.into_iter().any(is_below) || watch.tree.is_shared(folder) || watch.tree.list(folder).is_empty();
     let is_harmless = || HARMLESS.iter().any(|part| path.contains(part));
-    if let Some(listener) = io.context().get::<OutputListener>().filter(|_| !is_harmless()) {
+    if let Some(listener) = listener.filter(|_| !is_harmless()) {
         return listener.show(OutputEvent::Write(&path, !is_new || !has_no_data()), io);
     }
     let mut warned = watch.warned.lock().unwrap_or_else(PoisonError::into_inner);

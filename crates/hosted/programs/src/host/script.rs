@@ -4,9 +4,8 @@ use std::fmt;
 
 use os::message::Stream;
 use serde::de::DeserializeOwned;
-use sim::protocol::ScriptFn;
 use sim::scripting::{ScriptRequest, ask_script};
-use sim::{Io, Mistake, NodeProperty};
+use sim::{Io, Mistake};
 
 use super::Hosted;
 use crate::diagnostics::streams::LineBuffers;
@@ -47,7 +46,7 @@ pub(super) struct VisibleState {
 impl VisibleState {
     /// Returns none if nobody can look, so that other runs keep no output.
     pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<VisibleState> {
-        let is_watched = is_scripted(io) || io.context().get::<Vec<NodeProperty>>().is_some();
+        let is_watched = io.is_scripted() || !io.context().node_properties.is_empty();
         (is_watched && !io.id().is_client()).then(VisibleState::default)
     }
 
@@ -60,13 +59,9 @@ impl VisibleState {
     }
 }
 
-pub(super) fn is_scripted(io: &Io<'_, Vocabulary>) -> bool {
-    io.context().get::<ScriptFn>().is_some()
-}
-
 /// Whether the process may take the steps of a script. Its stdin then carries the answers.
 pub(super) fn takes_steps(io: &Io<'_, Vocabulary>) -> bool {
-    is_scripted(io) && io.id().is_client()
+    io.is_scripted() && io.id().is_client()
 }
 
 /// Passes a request on to the engine.

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use os::packet::{Connection, Content, Segment};
-use sim::{Checks, Io, NodeId, RunContext, RunState};
+use sim::{Checks, Io, NodeId, RunState, Shared};
 
 use crate::vocabulary::Vocabulary;
 
@@ -18,9 +18,9 @@ use crate::vocabulary::Vocabulary;
 pub(crate) struct ClientConnectionsReset(pub(crate) bool);
 
 impl Checks<Vocabulary> for ClientConnectionsReset {
-    fn share_state(&self, context: &mut RunContext) {
+    fn share_state(&self, shared: &mut Shared) {
         if self.0 {
-            context.share(&RunState::<ClientConnections>::default());
+            shared.add(&RunState::<ClientConnections>::default());
         }
     }
 }
@@ -42,20 +42,20 @@ struct Ends {
 }
 
 /// Whether a client has a connection that its node has given up. Long after the heal, a node would have repeated a lost segment otherwise.
-pub(crate) fn is_stranded(client: NodeId, context: &RunContext) -> bool {
+pub(crate) fn is_stranded(client: NodeId, shared: &Shared) -> bool {
     let is_dead = |ends: &Ends| ends.expected.is_some_and(|next| ends.is_forgotten || (1..=ends.sent).contains(&next));
-    context.lock::<ClientConnections>().is_some_and(|all| all.0.values().any(|it| it.client == client && is_dead(it)))
+    shared.lock::<ClientConnections>().is_some_and(|all| all.0.values().any(|it| it.client == client && is_dead(it)))
 }
 
 pub(super) fn on_boot(io: &Io<'_, Vocabulary>) {
-    let Some(mut all) = io.context().lock::<ClientConnections>() else { return };
+    let Some(mut all) = io.shared().lock::<ClientConnections>() else { return };
     all.0.retain(|_, ends| ends.client != io.id());
     all.0.values_mut().for_each(|ends| ends.is_forgotten |= ends.node == io.id());
 }
 
 pub(super) fn on_send(receiver: NodeId, segment: &Segment, io: &Io<'_, Vocabulary>) {
     let is_followed = receiver.is_client() != io.id().is_client();
-    let Some(mut all) = is_followed.then(|| io.context().lock::<ClientConnections>()).flatten() else { return };
+    let Some(mut all) = is_followed.then(|| io.shared().lock::<ClientConnections>()).flatten() else { return };
     if receiver.is_client() && matches!(segment.content, Content::Open { .. } | Content::Accept { .. }) {
         let (node, client) = (io.id(), receiver);
         let ends = Ends { node, client, sent: 0, expected: None, has_finished: false, is_forgotten: false };
@@ -79,7 +79,7 @@ pub(super) fn on_send(receiver: NodeId, segment: &Segment, io: &Io<'_, Vocabular
 pub(super) fn on_receive(segment: &Segment, io: &Io<'_, Vocabulary>) {
     if io.id().is_client()
         && segment.content == Content::Reset
-        && let Some(mut all) = io.context().lock::<ClientConnections>()
+        && let Some(mut all) = io.shared().lock::<ClientConnections>()
     {
         all.0.remove(&segment.connection);
     }

@@ -15,11 +15,11 @@ const MESSAGE_MAX: usize = 1 << 20;
 const RESPONSE_MAX: usize = 64 << 10;
 const BYTES_MAX: usize = 128 << 20;
 
-/// A constant that receives the transcript of its run.
+/// Receives the transcript of one run.
 #[derive(Default)]
 pub struct SharedTranscript(Mutex<Transcript>);
 
-/// A constant with the requests that only prepare tests, as a migration does: the point of each, by its [ordinal](Call::ordinal).
+/// The requests that only prepare tests, as a migration does: the point of each, by its [ordinal](Call::ordinal).
 pub struct SetupRequests(pub BTreeMap<usize, String>);
 
 #[derive(Default)]

@@ -19,7 +19,7 @@ use crate::vocabulary::Vocabulary;
 /// time in each step, two cases with different heals could share no recording.
 const HEAL_HORIZON: Duration = Duration::from_nanos(HEAL_HORIZON_NS);
 
-/// A constant by which a supervisor lets all processes of its run take a snapshot, each before its next step.
+/// With this, a supervisor lets all processes of its run take a snapshot, each before its next step.
 #[derive(Default)]
 pub struct SnapshotRequests(AtomicU64);
 
@@ -59,11 +59,16 @@ pub(super) struct ProcessChannel {
 }
 
 impl ProcessChannel {
-    pub(super) fn new(process: BootRunner, started_ns: u64, io: &Io<'_, Vocabulary>) -> ProcessChannel {
+    pub(super) fn new(
+        process: BootRunner,
+        started_ns: u64,
+        snapshot_requests: Option<Arc<SnapshotRequests>>,
+        io: &Io<'_, Vocabulary>,
+    ) -> ProcessChannel {
         ProcessChannel {
-            probe: io.context().get(),
+            probe: io.context().probe.clone(),
             process,
-            snapshot_requests: io.context().get::<SnapshotRequests>().map(|it| (Arc::clone(&it), it.count())),
+            snapshot_requests: snapshot_requests.map(|it| (Arc::clone(&it), it.count())),
             started_ns,
             wakes_at: None,
             was_suspended: false,

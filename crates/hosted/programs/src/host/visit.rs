@@ -1,9 +1,8 @@
 //! The command of `squall exec`, as a job in a node.
 
 use std::env;
-use std::sync::Arc;
 
-use campaign::Visit;
+use campaign::{RunRequest, Visit};
 use os::message::{Input, Job, JobId, JobOutput, Stream};
 use sim::Io;
 
@@ -32,6 +31,6 @@ pub(super) fn hear(output: JobOutput, io: &Io<'_, Vocabulary>) {
     }
 }
 
-fn of_run(io: &Io<'_, Vocabulary>) -> Arc<Visit> {
-    io.context().get().expect("a halt with a visit comes with its command")
+fn of_run<'a>(io: &Io<'a, Vocabulary>) -> &'a Visit {
+    RunRequest::of(io.shared()).visit.as_ref().expect("a halt with a visit comes with its command")
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use campaign::{Builder, Scenario, default_arrange};
 use sim::knobs::FAILED_PAGES_PPM;
-use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
+use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, SIGTERM_PPM, Shared};
 
 use super::driver::{AsyncEngine, BlockingEngine, FOLDER, OpenFn, drive};
 use super::engine::{AsyncKeyValue, KeyValue};
@@ -39,7 +39,7 @@ impl CrashTest {
             // The workload reopens its store all the time. That is no crash loop, and a back-off would leave it no time to write.
             .plans(sim::without_back_off(Plans::classic()))
             .survival(AllReturn);
-        program.setups.of_other_nodes = Some(Box::new(|_, context| setup(context)));
+        program.setups.of_other_nodes = Some(Box::new(|_, shared| setup(shared)));
         CrashTest(program).scale(1).scenario(|builder| {
             let builder = default_arrange(builder, plan::with_some_first_starts);
             KNOBS
@@ -153,7 +153,7 @@ impl<K: Checks<Vocabulary>> CrashTest<K> {
 }
 
 /// Tells a process where the last one has ended.
-fn setup(context: &RunContext) -> Setup {
-    let progress = context.lock::<WorkloadProgress>().map(|progress| *progress).unwrap_or_default();
+fn setup(shared: &Shared) -> Setup {
+    let progress = shared.lock::<WorkloadProgress>().map(|progress| *progress).unwrap_or_default();
     Setup::new().dir(FOLDER).args(progress.to_arguments())
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sim::{
-    BrokenProperty, Case, Checks, Death, Evaluated, Event, Extent, Flaw, Observed, ProcessEvent, RunContext, RunState,
+    BrokenProperty, Case, Checks, Death, Evaluated, Event, Extent, Flaw, Observed, ProcessEvent, RunState, Shared,
     Time, Witness, interned,
 };
 
@@ -62,8 +62,8 @@ impl Checks<Vocabulary> for StorageChecker {
         *self.progress.lock() = WorkloadProgress { seed: case.seed.0, batches: 0, needs_store: !self.is_first_start };
     }
 
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.progress);
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.progress);
     }
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<BrokenProperty>) {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use campaign::{Acceptance, IncidentKind, IncidentRules, Scenario, ServerError, Severity, with_incident_rules};
 use sim::{
     ASSERTION_PREFIX, BrokenProperty, Caveats, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome,
-    ProcessEvent, RunContext, RunState, is_of_engine, property_of,
+    ProcessEvent, RunState, Shared, is_of_engine, property_of,
 };
 
 use super::pattern::TextPattern;
@@ -184,7 +184,7 @@ struct OutputMatches {
 
 /// Takes a line of a node or a client.
 pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
-    let Some(mut heard) = io.context().lock::<OutputMatches>() else { return };
+    let Some(mut heard) = io.shared().lock::<OutputMatches>() else { return };
     let OutputMatches { failures, matched } = &mut *heard;
     for known in failures.iter().filter(|known| known.concerns(io.id())) {
         if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
@@ -204,10 +204,8 @@ pub fn accept(scenario: Scenario, failures: &Arc<[KnownFailureRule]>, fail_on: V
     let (accepted, silenced) = (Arc::clone(failures), Arc::clone(failures));
     let is_known =
         Box::new(move |error: &ServerError, outcome: &Outcome| silenced.iter().any(|it| it.silences(error, outcome)));
-    let rules = Arc::new(IncidentRules { fail_on, is_known });
-    // A process that ends its run at an incident reads the rules too.
-    let scenario = scenario.accepting(move |outcome| find(&accepted, outcome)).with_constant(Arc::clone(&rules));
-    with_incident_rules(scenario, rules)
+    let scenario = scenario.accepting(move |outcome| find(&accepted, outcome));
+    with_incident_rules(scenario, IncidentRules { fail_on, is_known })
 }
 
 /// Returns the first known failure that describes the finding of a run.
@@ -243,9 +241,9 @@ fn was_printed(name: &str, blamed: Option<NodeId>, outcome: &Outcome) -> bool {
 }
 
 impl Checks<Vocabulary> for KnownOutputCheck {
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.0);
-        context.share(&self.1);
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.0);
+        shared.add(&self.1);
     }
 
     /// A program prints nothing before the event of its boot.

@@ -11,6 +11,7 @@ pub(super) mod init;
 
 use std::sync::Arc;
 
+use programs::host::context::HostContext;
 use programs::host::listener::OutputListener;
 use sim::{Case, Outcome, Record, RunOptions, Seed};
 
@@ -29,7 +30,8 @@ impl ScenarioFile {
     fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> CalmRun {
         self.description.rehearse();
         let operator = operator::of(&self.description);
-        let scenario = self.build().with_constant(Arc::new(listener));
+        let scenario =
+            self.build().with_context(|it| HostContext::edit(&mut it.shared).listener = Some(Arc::new(listener)));
         let mut case = rehearsal::case(&scenario, seed);
         operator.rehearse(&mut case.plan, &case.nodes, seed);
         let mut options = RunOptions { trace: Some(trace), ..RunOptions::default() };

@@ -6,8 +6,8 @@ use std::time::Duration;
 use programs::checks::activity::{DiskEffect, RunActivity};
 use programs::vocabulary::Vocabulary;
 use sim::{
-    BrokenProperty, Case, Caveats, Checks, Event, Fact, Gap, NodeId, Observed, PlanEvent, ProcessEvent, RunContext,
-    RunState, Time,
+    BrokenProperty, Case, Caveats, Checks, Event, Fact, Gap, NodeId, Observed, PlanEvent, ProcessEvent, RunState,
+    Shared, Time,
 };
 
 use super::properties::CHECK_PASSED;
@@ -97,8 +97,8 @@ impl Checks<Vocabulary> for VacuousRunCheck {
         self.duration = case.plan.heal.at_ns.as_duration();
     }
 
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.activity);
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.activity);
     }
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<BrokenProperty>) {

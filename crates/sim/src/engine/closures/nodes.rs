@@ -19,7 +19,7 @@ use crate::vocabulary::Time;
 /// The number of characters of a state that a failure shows at most.
 const STATE_SHOWN: usize = 400;
 
-/// A closure over the running nodes. The context of a scenario has a `Vec` of them, or nothing.
+/// A closure over the running nodes.
 #[derive(Clone)]
 pub struct NodeProperty {
     /// The name, without its suite.
@@ -101,9 +101,10 @@ impl NodeProperty {
 }
 
 /// The closures of one run, with their results so far.
+#[derive(Clone)]
 pub(crate) struct Inspection {
     /// A `World` must stay `UnwindSafe`. The closures are `Fn`, and their panics are violations.
-    properties: AssertUnwindSafe<Arc<Vec<NodeProperty>>>,
+    properties: Arc<AssertUnwindSafe<Vec<NodeProperty>>>,
     results: Vec<Results>,
 }
 
@@ -121,8 +122,8 @@ struct Results {
 }
 
 impl Inspection {
-    pub(crate) fn new(properties: Arc<Vec<NodeProperty>>) -> Inspection {
-        Inspection { results: vec![Results::default(); properties.len()], properties: AssertUnwindSafe(properties) }
+    pub(crate) fn new(properties: Arc<AssertUnwindSafe<Vec<NodeProperty>>>) -> Inspection {
+        Inspection { results: vec![Results::default(); properties.len()], properties }
     }
 
     /// Judges the safety properties.
@@ -226,11 +227,5 @@ impl Inspection {
 
     fn each_mut(&mut self) -> impl Iterator<Item = (&NodeProperty, &mut Results)> {
         self.properties.iter().zip(&mut self.results)
-    }
-}
-
-impl Clone for Inspection {
-    fn clone(&self) -> Inspection {
-        Inspection { properties: AssertUnwindSafe(Arc::clone(&self.properties)), results: self.results.clone() }
     }
 }

@@ -73,9 +73,6 @@ impl ChosenCall {
     }
 }
 
-/// The number of answers that each caller seeks after the heal, as a constant of the context.
-pub struct FinalCallCount(pub u32);
-
 /// The process of a [`Caller`].
 pub struct Calling<A> {
     actor: A,
@@ -117,7 +114,7 @@ impl<A: Caller> Calling<A> {
     /// Handles an input, and plans the next call if none is open.
     fn handle(&mut self, io: &mut Io<'_, ProtocolOf<A>>, input: impl FnOnce(&mut Self, &mut Io<'_, ProtocolOf<A>>)) {
         if io.is_healed() && io.host.load.final_from.is_none() {
-            io.host.load.begin_final(io.id(), io.context().get::<FinalCallCount>().map_or(0, |count| count.0));
+            io.host.load.begin_final(io.id(), io.context().final_calls);
             self.next_call = None;
         }
         io.host.actor.timer = self.timer;

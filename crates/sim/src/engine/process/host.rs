@@ -4,19 +4,18 @@ use std::any::{Any, TypeId};
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use super::flag::Flag;
 use super::journal::Journal;
 use crate::case::model::{Case, DependencyFault, TransactionFault};
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
 use crate::case::point::FaultPlace;
 use crate::engine::by_name::ByName;
+use crate::engine::context::RunContext;
 use crate::engine::disk::{Disk, File};
-use crate::engine::point_log::PointLog;
+use crate::engine::flag::Flag;
 use crate::engine::tickets::Ticket;
 use crate::judge::calls::AnyValue;
 use crate::judge::caveats::Caveats;
-use crate::judge::context::RunContext;
 use crate::vocabulary::{Mixer, NodeId, OperationId, Request, Seed, Time};
 
 /// The state of a process that survives its restarts.
@@ -276,7 +275,7 @@ pub(crate) struct Cluster {
     pub(crate) awaits_output: bool,
     /// Whether any plan item waits for a point, or the run has a log of points.
     pub(crate) watches_points: bool,
-    pub(crate) point_log: Option<Arc<PointLog>>,
+    pub(crate) is_scripted: bool,
     /// As a field of `Io`, it would cost each call of a process a store.
     pub(crate) context: RunContext,
 }

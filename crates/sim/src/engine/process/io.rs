@@ -1,5 +1,6 @@
 //! The interface of a process to the engine, except for its disk.
 
+use std::any::{Any, type_name};
 use std::fmt;
 use std::time::Duration;
 
@@ -8,12 +9,15 @@ use super::host::{Cluster, HostState};
 use super::script::ScriptRequest;
 use crate::case::model::Case;
 use crate::engine::clock::Clock;
+use crate::engine::context::RunContext;
 use crate::engine::disk::Condition;
 use crate::engine::flight::Flights;
 use crate::engine::notes::Note;
+use crate::engine::panics::refuse;
 use crate::event::{Caption, Remark};
 use crate::judge::caveats::{Caveats, Obstacle};
-use crate::judge::context::RunContext;
+use crate::judge::claim::Mistake;
+use crate::judge::shared::Shared;
 use crate::vocabulary::{Address, Domain, NodeId, OperationId, Protocol, Request, Time, content_hash};
 
 /// The interface of a process to the engine. All actions take effect in order, after the current call has returned.
@@ -32,7 +36,7 @@ pub struct Io<'a, P: Protocol> {
     pub(crate) tracing: bool,
 }
 
-impl<P: Protocol> Io<'_, P> {
+impl<'a, P: Protocol> Io<'a, P> {
     /// The monotonic clock of this incarnation: 0 at boot.
     #[inline]
     pub fn now(&self) -> Time {
@@ -63,9 +67,30 @@ impl<P: Protocol> Io<'_, P> {
         &self.cluster.scenario
     }
 
-    /// The values that the scenario and its checks share with the processes of this run.
-    pub fn context(&self) -> &RunContext {
+    /// What the scenario and the caller of this run have given to it.
+    pub fn context(&self) -> &'a RunContext {
         &self.cluster.context
+    }
+
+    /// What the checks of this run share with its processes.
+    pub fn shared(&self) -> &'a Shared {
+        &self.cluster.context.shared
+    }
+
+    /// Whether a script drives this run.
+    pub fn is_scripted(&self) -> bool {
+        self.cluster.is_scripted
+    }
+
+    /// Returns the value of this type that the test has passed to the method `config` of its scenario.
+    ///
+    /// # Panics
+    /// If there is none. That is a mistake in the test, and stores no case.
+    pub fn config<T: Any>(&self) -> &'a T {
+        self.context().configs.read().unwrap_or_else(|| {
+            let (id, name) = (self.id(), type_name::<T>());
+            refuse(Mistake::InTest(format!("{id} reads a `{name}`, and the scenario has no such `config`")))
+        })
     }
 
     /// This process's own id.

@@ -13,10 +13,6 @@ pub enum Either<A, B> {
     Added(B),
 }
 
-/// For each type of [`Either`], the lowest number of a client of its added kind. It is a constant of the context.
-#[derive(Default)]
-pub struct FirstNumbers(pub Vec<(TypeId, u16)>);
-
 macro_rules! either {
     ($value:expr, $client:ident => $call:expr) => {
         match $value {
@@ -34,8 +30,8 @@ impl<A: Process, B: Process<Protocol = A::Protocol>> Process for Either<A, B> {
     const IS_SEQUENTIAL: bool = A::IS_SEQUENTIAL || B::IS_SEQUENTIAL;
 
     fn boot(io: &mut Io<'_, A::Protocol>) -> Result<Self, Refusal> {
-        let firsts = io.context().get::<FirstNumbers>().expect("the builder records each added kind");
-        let is_added = firsts.0.iter().any(|(of, first)| *of == TypeId::of::<Self>() && io.id().number() >= *first);
+        let mut firsts = io.context().first_clients.iter();
+        let is_added = firsts.any(|(of, first)| *of == TypeId::of::<Self>() && io.id().number() >= *first);
         if is_added { B::boot(io).map(Either::Added) } else { A::boot(io).map(Either::Earlier) }
     }
 

@@ -2,11 +2,9 @@
 
 mod actor;
 pub(crate) mod caller;
-pub(crate) mod config;
 mod effects;
 pub mod file_system;
 mod files;
-mod flag;
 mod host;
 mod io;
 pub(crate) mod journal;
@@ -21,7 +19,6 @@ use std::marker::PhantomData;
 
 pub use self::actor::{Actor, ActorIo};
 pub(crate) use self::effects::{Bytes, Effect, Effects, FileEffect, Rare};
-pub(crate) use self::flag::Flag;
 pub use self::host::Interference;
 pub(crate) use self::host::{ActorState, ChosenCall, Cluster, HostState, Load};
 pub use self::io::{

@@ -31,7 +31,7 @@ pub fn end_variant<P: Protocol>(io: &mut Io<'_, P>) {
 
 /// Adds to the work of the run: a count that grows as its CPU time does, but is the same on each machine.
 pub fn add_work<P: Protocol>(io: &mut Io<'_, P>, work: u64) {
-    if let Some(log) = &io.cluster.point_log {
+    if let Some(log) = &io.cluster.context.point_log {
         log.add_work(work, io.follows_boot_seed());
         let (incarnation, before) = io.host.work;
         let is_kept = incarnation == io.host.incarnation && !io.follows_boot_seed();

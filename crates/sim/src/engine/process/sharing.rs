@@ -4,22 +4,9 @@ use super::effects::{Effect, Rare};
 use super::file_system::{Kind, ROOT};
 use super::io::Io;
 use crate::case::model::Moment;
+use crate::engine::context::{RunContext, SharedFile};
 use crate::engine::disk::{Disk, Entry};
-use crate::judge::context::RunContext;
 use crate::vocabulary::{NodeId, Protocol};
-
-/// A value of the context that adds the shared files to the export of a disk. The flag asks for those that the last boot has found.
-pub struct SharedFiles(pub fn(&RunContext, NodeId, bool) -> Vec<SharedFile>);
-
-/// A file, a folder or a link.
-pub struct SharedFile {
-    /// Its absolute path.
-    pub path: String,
-    /// Its kind.
-    pub kind: Kind,
-    /// The content of a regular file.
-    pub bytes: Vec<u8>,
-}
 
 /// Tells that other processes can already see a change of this call. So no fault strikes between the actions before it. A plan item
 /// that waits for this moment strikes behind it.
@@ -36,7 +23,7 @@ pub fn wake<P: Protocol>(other: NodeId, after_ns: u64, io: &mut Io<'_, P>) {
 
 /// Adds the shared files of a process to a copy of its disk.
 pub(crate) fn install_shared<F>(disk: &mut Disk<F>, context: &RunContext, id: NodeId, at_boot: bool) {
-    let files = context.get::<SharedFiles>().map(|files| files.0(context, id, at_boot));
+    let files = context.shared_files.map(|files| files(&context.shared, id, at_boot));
     for SharedFile { path, kind, bytes } in files.into_iter().flatten() {
         let (above, name) = path.rsplit_once('/').expect("the path is absolute");
         let entry = |folder: crate::File, name: &str| Entry { folder: folder.0, name: name.to_owned() };

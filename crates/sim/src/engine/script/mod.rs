@@ -212,7 +212,7 @@ pub fn unreached(label: &str) -> String {
 const UNMET: &str = "the condition did not hold";
 const ONE_DRIVER: &str = "one of the two cells has the driver";
 
-/// The script of a scenario, as a constant of the context.
+/// The script of a scenario.
 pub struct ScriptFn(Box<dyn Fn(Driver<'_>) + Send + Sync>);
 
 impl ScriptFn {

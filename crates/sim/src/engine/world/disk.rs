@@ -5,7 +5,6 @@ use std::mem;
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::parts::Fault;
 use crate::engine::disk::{Condition, CrashLosses, DIRECTORY, Edit, Misread, Place, SectorFate, Stamp, Written};
-use crate::engine::halt::Halt;
 use crate::engine::process::sharing::install_shared;
 use crate::engine::process::{FileEffect, HostState};
 use crate::engine::tickets::Ticket;
@@ -163,7 +162,7 @@ impl State {
     pub(super) fn keep_found_disk(&mut self, slot: Slot) {
         let HostState { id, incarnation, disk, .. } = &self.hosts[slot].state;
         if let Some(found) =
-            self.found_disks.as_mut().filter(|_| *incarnation > 1 && self.cluster.context.get::<Halt>().is_none())
+            self.found_disks.as_mut().filter(|_| *incarnation > 1 && self.cluster.context.halt.is_none())
         {
             let mut disk = disk.clone();
             // The process already sees the names that it has changed.

@@ -4,7 +4,7 @@ use std::mem;
 use std::sync::Arc;
 
 use super::{Due, Input, Phase, Shell, State};
-use crate::engine::halt::{HALTED, Halt};
+use crate::engine::halt::HALTED;
 use crate::engine::probe::Probe;
 use crate::engine::process::Signal;
 use crate::engine::process::sharing::install_shared;
@@ -35,7 +35,7 @@ impl Due {
 
 impl State {
     pub(super) fn schedule_halt(&mut self) {
-        if let Some(halt) = self.cluster.context.get::<Halt>() {
+        if let Some(halt) = self.cluster.context.halt {
             self.schedule(halt.at, Due::Halt);
         }
     }
@@ -74,7 +74,7 @@ impl State {
 impl dyn Shell {
     /// Begins the halt, or ends a visit whose time is over.
     pub(super) fn halt(&mut self) {
-        let Some((id, limit)) = self.cluster.context.get::<Halt>().and_then(|halt| halt.visit) else {
+        let Some((id, limit)) = self.cluster.context.halt.and_then(|halt| halt.visit) else {
             self.keep_present_disks();
             return self.end_by_halt(String::new());
         };

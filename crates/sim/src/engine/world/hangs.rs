@@ -6,19 +6,12 @@ use super::{Host, Shell, State};
 use crate::case::labels::RECOVERY;
 use crate::engine::disk::Condition;
 use crate::judge::claim::Claim;
-use crate::judge::context::RunContext;
 use crate::judge::property::BrokenProperty;
 use crate::judge::survival::NodeDamage;
 use crate::vocabulary::{NodeId, Time};
 
 /// A client that has had a response within this time before its deadline has only more work than time.
 const RECENT: Duration = Duration::from_secs(5);
-
-/// The constant of a scenario whose clients must end, or keep getting responses.
-pub struct AwaitedClients {
-    /// Whether a client may wait for ever through no fault of the tested system.
-    pub is_excused: fn(NodeId, &RunContext) -> bool,
-}
 
 impl State {
     /// Returns the clients that have not ended, and have had no response since shortly before their deadline.
@@ -34,12 +27,12 @@ impl State {
     }
 
     fn awaits_clients(&self) -> bool {
-        self.cluster.context.get_ref::<AwaitedClients>().is_some()
+        self.cluster.context.awaited_clients.is_some()
             && self.observer.violation.is_none()
             && !self.observer.ignores(RECOVERY)
             && !self.has_waited_enough()
             // The heal of a script repairs all nodes, although a wiped one never counts as healthy again.
-            && (self.is_scripted || self.is_whole())
+            && (self.cluster.is_scripted || self.is_whole())
     }
 
     /// Whether no fault is left, also outside of the healed core. A client need not know how to avoid a node that stays down.
@@ -54,9 +47,11 @@ impl dyn Shell {
     /// Fails the run if a client still [hangs](State::hung_clients) without an excuse, although it has had `patience` beyond its deadline.
     pub(crate) fn fail_if_hung(&mut self, finish_by: Time, patience: Duration) {
         let context = &self.cluster.context;
-        let is_excused = |id| context.get_ref::<AwaitedClients>().is_some_and(|it| (it.is_excused)(id, context));
+        let is_excused = |id| context.awaited_clients.is_some_and(|is_excused| is_excused(id, &context.shared));
         // The author of a script has chosen its faults, and expects the client's last assertions to run in spite of them.
-        let Some(client) = self.hung_clients(finish_by).find(|id| self.is_scripted || !is_excused(*id)) else { return };
+        let Some(client) = self.hung_clients(finish_by).find(|id| self.cluster.is_scripted || !is_excused(*id)) else {
+            return;
+        };
         let bound = finish_by - self.cluster.heal_at + patience;
         self.fail_by_progress(BrokenProperty::without_witness(RECOVERY, Claim::Hung { client, bound }));
     }

@@ -67,7 +67,7 @@ mod step;
 mod strike;
 mod verdict;
 mod versions;
-pub(crate) mod warnings;
+mod warnings;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem::ManuallyDrop;
@@ -82,6 +82,7 @@ use crate::case::spec::{Faults, Limits};
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::closures::Inspection;
+use crate::engine::context::RunContext;
 use crate::engine::disk::{Disk, Flusher};
 use crate::engine::flight::Flights;
 use crate::engine::network::Network;
@@ -95,7 +96,6 @@ use crate::engine::tickets::{Ticket, Tickets};
 use crate::event::{Event, LiveEvent, Record};
 use crate::judge::calls::CallChecks;
 use crate::judge::check::Observed;
-use crate::judge::context::RunContext;
 use crate::judge::finding::Finding;
 use crate::judge::property::Checks;
 use crate::judge::survival::{Service, Survival};
@@ -105,7 +105,6 @@ use crate::vocabulary::{
 
 use self::aim::Aims;
 use self::disk::DiskChances;
-pub use self::hangs::AwaitedClients;
 pub(crate) use self::in_flight::Envelope;
 use self::in_flight::Transit;
 use self::lines::Lines;
@@ -148,7 +147,6 @@ pub(crate) struct State {
     disk_chances: DiskChances,
     limits: Limits,
     faults: Faults,
-    is_scripted: bool,
     items: Vec<ItemState>,
     /// The number of items in the case. Those of a script follow them.
     planned_count: usize,
@@ -390,7 +388,7 @@ impl<S: Types> World<S> {
         let (mut checks, mut survival) = (system.checks.clone(), system.survival.clone());
         checks.begin(&case);
         state.call_checks.iter_mut().for_each(|checks| checks.begin(&case));
-        checks.share_state(&mut Arc::make_mut(&mut state.cluster).context);
+        checks.share_state(&mut Arc::make_mut(&mut state.cluster).context.shared);
         survival.begin(&case);
         let resident = |_| Resident { process: Hosted::Gone, held: Effects::new(), waiting: Tickets::new() };
         let residents = state.hosts.iter().map(resident).collect();
@@ -555,8 +553,8 @@ where
     fn clone(&self) -> Self {
         let (mut state, checks) = (self.state.clone(), self.checks.clone());
         // The copied context still points to the state of the original's checks.
-        if !state.cluster.context.is_empty() {
-            checks.share_state(&mut Arc::make_mut(&mut state.cluster).context);
+        if state.cluster.context.shared.has_states() {
+            checks.share_state(&mut Arc::make_mut(&mut state.cluster).context.shared);
         }
         World {
             state,

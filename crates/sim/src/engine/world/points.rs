@@ -74,7 +74,7 @@ impl dyn Shell {
     }
 
     fn record_point(&self, slot: Slot, passage: &Passage) {
-        let (Some(log), Some(origin)) = (&self.cluster.point_log, self.cluster.origin) else { return };
+        let (Some(log), Some(origin)) = (&self.cluster.context.point_log, self.cluster.origin) else { return };
         let time = Time::from_duration(self.now() - origin);
         log.add(passage, time, |from, nth| {
             let peer = passage.peer.and_then(|peer| self.slot(peer));

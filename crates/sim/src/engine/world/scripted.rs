@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::strike::ItemState;
 use super::{Due, MessageOf, Pending, Phase, Shell, Slot, State, World};
 use crate::case::ids;
-use crate::case::model::{Action, Aim, Item, Wording};
+use crate::case::model::{Action, Aim, Item};
 use crate::case::parts::{Fault, FaultKind, ItemOutcome};
 use crate::case::swarm::arranged::{EFFECT_NS, effect_ends};
 use crate::engine::disk::Condition;
@@ -98,9 +98,8 @@ impl State {
         self.observer.step.scheduled = 0;
     }
 
-    /// A scenario whose hosts have names has their [`Wording`] in its context.
     fn parse_fault(&self, words: &str) -> Option<Item> {
-        Item::parse_from(words, self.now(), self.cluster.context.get_ref().unwrap_or(&Wording::default()))
+        Item::parse_from(words, self.now(), &self.cluster.context.wording)
     }
 }
 

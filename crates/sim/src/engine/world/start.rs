@@ -76,7 +76,7 @@ impl State {
         let origin = self.now();
         Arc::make_mut(&mut self.cluster).origin = Some(origin);
         self.schedule_items(is_included);
-        if !self.is_scripted {
+        if !self.cluster.is_scripted {
             let (end_of_faults, delay) = (origin + self.case.plan.heal.at_ns.as_duration(), self.faults.heal_delay());
             Arc::make_mut(&mut self.cluster).heal_at = end_of_faults + delay.unwrap_or_default();
             self.schedule(self.cluster.heal_at, Due::Heal);

@@ -18,39 +18,33 @@ use crate::case::spec::Spec;
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::closures::Inspection;
+use crate::engine::context::RunContext;
 use crate::engine::disk::{Condition, Disk, Flusher};
+use crate::engine::flag::Flag;
 use crate::engine::network::Network;
 use crate::engine::notes;
 use crate::engine::observer::Observer;
 use crate::engine::outcome::Fates;
-use crate::engine::point_log::PointLog;
-use crate::engine::process::config::Configs;
-use crate::engine::process::{ActorState, Cluster, Flag, HostState, Load};
+use crate::engine::process::{ActorState, Cluster, HostState, Load};
 use crate::engine::queue::Queue;
 use crate::event::{Event, SignalEvent};
-use crate::judge::context::RunContext;
 use crate::judge::survival::{Damage, NodeDamage, Service};
 use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of};
 
 impl State {
-    pub(super) fn new(spec: &Spec, case: Arc<Case>, mut context: RunContext, has_streams: bool) -> State {
+    pub(super) fn new(spec: &Spec, case: Arc<Case>, context: RunContext, has_streams: bool) -> State {
         let with_backoff = |bound_ns| Duration::from_nanos(bound_ns) + case.backoff_allowance();
         let finish_within = case.knob_if_on(FINISH_NS).map(with_backoff);
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
         let ignored = &spec.ignored_properties | &case.ignored_properties;
-        let point_log = context.get::<PointLog>().inspect(|log| log.clear());
-        if let Some(configs) = context.get_ref::<Configs>().cloned() {
-            context.insert(Arc::new(configs));
-        }
+        context.point_log.iter().for_each(|log| log.clear());
         let mut state = State {
             observer: Observer::new(spec.suite(), ignored),
             // A script needs the last step of each node too.
-            inspection: context
-                .get()
-                .or_else(|| spec.is_scripted.then(Arc::default))
-                .map(|properties| Box::new(Inspection::new(properties))),
-            call_checks: context.get_ref().cloned().unwrap_or_default(),
+            inspection: (spec.is_scripted || !context.node_properties.is_empty())
+                .then(|| Box::new(Inspection::new(Arc::clone(&context.node_properties)))),
+            call_checks: (*context.call_checks).clone(),
             queue: Queue::new(),
             hosts: ids.iter().map(|id| Host::new(*id, &case)).collect(),
             deadlines: vec![Time::MAX; ids.len()],
@@ -78,10 +72,10 @@ impl State {
                 awaits_output: case.plan.items.iter().any(|item| {
                     matches!(item.when.cue(), Some(Cue::Line(_) | Cue::Moment(Moment::Answer | Moment::SyncedAnswer)))
                 }),
-                watches_points: point_log.is_some()
+                watches_points: context.point_log.is_some()
                     || case.mode.awaited_request.is_some()
                     || case.plan.items.iter().any(|item| item.point().is_some()),
-                point_log,
+                is_scripted: spec.is_scripted,
                 context,
             }),
             speed: case.speed(),
@@ -93,7 +87,6 @@ impl State {
             },
             limits: spec.limits.scaled_for(&case),
             faults: spec.faults.clone(),
-            is_scripted: spec.is_scripted,
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
             planned_count: case.plan.items.len(),
             unknown_receiver: None,
@@ -148,7 +141,7 @@ impl State {
 
     /// The longest outage and the number of restarts, in a run of hosted programs. No plan tells when the faults of a script end.
     pub(crate) fn disruption(&self) -> Option<(Duration, u64)> {
-        self.faults.plans.as_ref().filter(|_| !self.is_scripted)?;
+        self.faults.plans.as_ref().filter(|_| !self.cluster.is_scripted)?;
         let mut strikes = self.items.iter().map(|item| match item.outcome {
             ItemOutcome::Fired(time) if !item.spares_process => Some(Time::from_duration(time - self.plan_origin())),
             _ => None,

@@ -13,7 +13,6 @@ use crate::case::parts::{Fault, FaultKind, Harm, ItemOutcome, Point};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
-use crate::engine::probe::StrikeListener;
 use crate::engine::process::Effect;
 use crate::engine::system::Types;
 use crate::event::{Event, PlanEvent};
@@ -310,7 +309,7 @@ impl dyn Shell {
         let address = Address::new(0, 0, 0);
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {
-            _ if self.is_scripted => self.cluster.nodes.clone(),
+            _ if self.cluster.is_scripted => self.cluster.nodes.clone(),
             // After an edit or a fix, the members can differ from those that a stored core was chosen from.
             _ if !self.faults.operator.pools.is_empty() => {
                 self.with_changing_groups(self.heal_core(&self.damage(), draw))
@@ -475,8 +474,9 @@ impl dyn Shell {
         let withheld = if let ItemOutcome::Withheld(reason) = outcome { Some(reason) } else { None };
         let nodes: Vec<NodeId> = slots.iter().map(|slot| self.id(*slot)).collect();
         let at = slots.first().copied().unwrap_or_default();
-        if let Some(listener) = self.cluster.context.get::<StrikeListener>() {
-            listener.0(item, withheld.is_none().then_some(&nodes), self.now());
+        let shared = &self.cluster.context.shared;
+        if let Some(on_strike) = shared.on_strike {
+            on_strike(shared, item, withheld.is_none().then_some(&nodes), self.now());
         }
         self.emit(at, Event::Plan(PlanEvent::Struck { item: item.clone(), nodes, withheld }));
     }

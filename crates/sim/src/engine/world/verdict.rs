@@ -116,7 +116,7 @@ impl dyn Shell {
     pub(super) fn fail_by_progress(&mut self, broken: BrokenProperty) {
         self.phase = Phase::Over;
         // The survival budget does not limit a script, so it cannot excuse one.
-        match if self.is_scripted { Recoverable::Yes } else { self.recoverable(&self.damage()) } {
+        match if self.cluster.is_scripted { Recoverable::Yes } else { self.recoverable(&self.damage()) } {
             // Without a survival budget, the system does not promise progress.
             _ if !self.bounded => {}
             // The core of a stored case was sound at first. After an edit of the case it can be damaged.

@@ -3,21 +3,9 @@
 use super::State;
 use crate::case::parts::{FaultKind, ItemOutcome};
 use crate::case::spec::FaultClass;
-use crate::engine::process::config::Configs;
+use crate::engine::context::Explicit;
 use crate::judge::caveats::Caveats;
-use crate::judge::steady::CountedLabels;
 use crate::vocabulary::NodeId;
-
-/// The settings that a test has made explicitly. Only a run with this constant in its context warns of settings.
-#[derive(Clone, Copy, Default)]
-pub struct Explicit {
-    /// The number of operations.
-    pub operations: bool,
-    /// The time for clients after the heal.
-    pub finish_within: bool,
-    /// Whether the clocks of clients can be wrong.
-    pub client_clocks: bool,
-}
 
 impl State {
     #[cold]
@@ -34,20 +22,20 @@ impl State {
         if self.finish_by().is_some_and(|time| self.hung_clients(time).next().is_some()) {
             caveats.warn("a client never ended, because a fault had killed its connection silently; give it a timeout");
         }
-        let Some(explicit) = context.get_ref::<Explicit>() else { return };
+        let Some(explicit) = context.explicit else { return };
         if let Some(id) = self.unknown_receiver {
             caveats.warn(format!(
                 "a message went to {id}, which its seed does not have; take ids from `io.nodes()` or `io.clients()`"
             ));
         }
-        for (name, was_read) in context.get_ref::<Configs>().into_iter().flat_map(Configs::reads) {
+        for (name, was_read) in context.configs.reads() {
             caveats.warn_if_unused(was_read, format!("`config` has no effect: no process read its `{name}`"));
         }
-        for label in context.get_ref::<CountedLabels>().into_iter().flat_map(|labels| &labels.0) {
+        for label in &context.shared.counted_labels {
             let has_occurred = self.observer.tally.facts.entries().iter().any(|(seen, _)| seen == label);
             caveats.warn_if_unused(has_occurred, format!("`Steady` counts `{label}`, but no fact had this label"));
         }
-        self.warn_of_clients(*explicit, caveats);
+        self.warn_of_clients(explicit, caveats);
     }
 
     fn warn_of_items(&self, caveats: &mut Caveats) {
@@ -83,7 +71,7 @@ impl State {
         }
         let has_waited = self.observer.violation.is_none() && self.finish_by().is_some();
         // Without a script, such a call violates `recovery`. A script may have dropped its messages on purpose.
-        if has_waited && self.is_scripted && clients().any(|client| client.actor.open_call.is_some()) {
+        if has_waited && self.cluster.is_scripted && clients().any(|client| client.actor.open_call.is_some()) {
             caveats.warn("a call never ended, so its caller made no further ones; let it retransmit or give up, or demand an end with `final_calls`");
         }
     }

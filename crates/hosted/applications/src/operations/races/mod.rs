@@ -28,18 +28,17 @@ mod work;
 
 use std::sync::Arc;
 
-use campaign::{ErrorLog, JudgedRun, Reruns, ServerError, without_faults};
+use campaign::{JudgedRun, Reruns, ServerError, without_faults};
 use fault_sweep::tally::{Doubt, OperationNews, PairReport, PairResult, PairTally, PairToOverlap};
-use programs::host::errors::JudgedIncident;
-use programs::host::transcript::{SharedTranscript, Transcript};
-use sim::sweep::PointLog;
-use sim::{Case, CaseError, End, LoadRequest, Outcome, Spec, Time};
+use programs::host::context::HostContext;
+use programs::host::transcript::Transcript;
+use sim::{Case, CaseError, End, LoadRequest, Outcome, Spec};
 
 use self::search::{Examined, Search};
 use self::stage::{Calm, Trial};
 use super::{VERDICTS_MAX, without_learned};
 use crate::Application;
-use crate::control::{CaseCache, ControlRun};
+use crate::control::{CaseCache, ControlRun, decode_requests, transcribe};
 use crate::incident::KeyMark;
 
 /// The runs that are kept. The pairs with one start share some, and the moments of one pair most.
@@ -73,14 +72,13 @@ impl RaceJudge {
     pub(super) fn is_concerned(&self, case: &Case, reruns: &Reruns<'_>) -> bool {
         let is_calm =
             || case.mode.is_calm && case.mode.awaited_request.is_none() && *case == without_faults(&self.spec, case);
-        case.mode.overlap.is_some()
-            || (self.application.has_http_load && reruns.constant::<PointLog>().is_some() && is_calm())
+        case.mode.overlap.is_some() || (self.application.has_http_load && reruns.is_for_search() && is_calm())
     }
 
     pub(super) fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let Some(requests) = case.mode.overlap.as_deref() else { return self.propose(reruns, run) };
         let (calm, examined) = reruns.share(false, |reruns| self.examine(case, requests, reruns))?;
-        match (case.learned.incident, reruns.constant::<ErrorLog>()) {
+        match (case.learned.incident, reruns.request().errors.as_deref()) {
             (Some(awaited), errors) => {
                 let outcome = show(case, awaited, &examined, run)?;
                 // After a fix, the replay shows only the calm run. The pair's result is its evidence for the fix.
@@ -93,7 +91,7 @@ impl RaceJudge {
                 }
                 Ok(outcome)
             }
-            (None, Some(errors)) if reruns.constant::<PointLog>().is_some() => {
+            (None, Some(errors)) if reruns.is_for_search() => {
                 let (mut errors, mut news) = (errors.lock(), OperationNews::default());
                 news.to_overlap
                     .extend(examined.copy.map(|it| PairToOverlap { requests: requests.clone(), copy: Some(it) }));
@@ -111,10 +109,9 @@ impl RaceJudge {
 
     /// Makes the calm run, and tells the sweep its pairs.
     fn propose(&self, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let shared = Arc::<SharedTranscript>::default();
-        let outcome = run(&|context| context.insert(Arc::clone(&shared)))?;
-        if let Some(errors) = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none()) {
-            self.pairs_of(&shared.take()).report(&mut errors.lock());
+        let (outcome, transcript) = transcribe(run)?;
+        if let Some(errors) = reruns.request().errors.as_deref().filter(|_| outcome.violation().is_none()) {
+            self.pairs_of(&transcript).report(&mut errors.lock());
         }
         Ok(outcome)
     }
@@ -137,9 +134,9 @@ impl RaceJudge {
     ) -> Result<(Arc<Calm>, Arc<Examined>), CaseError> {
         let (key, plain) = (without_learned(case), without_learned(&without_faults(&self.spec, case)));
         let calm = self.calm.get_or_find(&plain, reruns, || {
-            let run = |reruns: &Reruns<'_>| ControlRun::new(&plain).with_requests().record::<SharedTranscript>(reruns);
+            let run = |reruns: &Reruns<'_>| ControlRun::new(&plain).with_requests().transcribe(reruns);
             let (outcome, transcript) = reruns.share(true, run)?;
-            Ok(Arc::new(Calm::new(plain.clone(), outcome, transcript.take())))
+            Ok(Arc::new(Calm::new(plain.clone(), outcome, transcript)))
         })?;
         let search = Search { judge: self, reruns, calm: &calm };
         let find = if case.learned.incident.is_some() { Search::examine_stored } else { Search::examine };
@@ -165,11 +162,12 @@ fn show(case: &Case, awaited: u64, examined: &Examined, run: &mut JudgedRun<'_>)
     if !is_same {
         return run(&|_| {});
     }
-    let incident = Arc::new(JudgedIncident(ServerError { key: awaited, ..finding.incident.clone() }));
+    let incident = Arc::new(ServerError { key: awaited, ..finding.incident.clone() });
     run(&|context| {
-        context.insert(Arc::clone(&incident));
-        context.insert(Arc::new(finding.schedule.clone().into_replay()));
-        context.insert(Arc::<SharedTranscript>::default());
-        context.insert(Arc::new(PointLog::new(case.seed, Time::MAX)));
+        decode_requests(case, context);
+        let hosts = HostContext::edit(&mut context.shared);
+        hosts.incident = Some(Arc::clone(&incident));
+        hosts.experiment = Some(Arc::new(finding.schedule.clone().into_replay()));
+        hosts.recording.transcript = Some(Arc::default());
     })
 }

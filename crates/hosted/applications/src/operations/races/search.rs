@@ -2,7 +2,7 @@
 
 use std::iter::once;
 
-use campaign::{IncidentRules, Reruns, ServerError};
+use campaign::{Reruns, ServerError};
 use fault_sweep::tally::{Doubt, PairReport, PairResult};
 use programs::host::transcript::Protocol;
 use sim::{LoadRequest, NodeId};
@@ -113,7 +113,8 @@ impl<'a> Search<'a> {
     }
 
     fn is_known(self, incident: &ServerError) -> bool {
-        self.reruns.constant::<IncidentRules>().is_some_and(|rules| (rules.is_known)(incident, &self.calm.outcome))
+        let rules = self.reruns.request().incident_rules.as_ref();
+        rules.is_some_and(|rules| (rules.is_known)(incident, &self.calm.outcome))
     }
 
     /// Returns the further node that could serve a request. It would have a database of SQLite for itself.

@@ -171,7 +171,7 @@ impl<'a> Stage<'a> {
         };
         let readers = Arc::new(Readers::new(self.calm.stores.clone(), Arc::clone(&self.judge.chunks)));
         let experiment = Experiment { reader: Some(readers.clone()), ..schedule.experiment(steps) };
-        let (_, transcript) = carry_out(self.reruns, &self.calm.case, experiment, |run| run)?;
+        let (_, transcript) = carry_out(self.reruns, &self.calm.case, experiment, &BTreeMap::new())?;
         let Transcript { calls, sent, read_at, .. } = &transcript;
         if sent.len() != schedule.requests.len() || sent.iter().any(|position| *position >= calls.len()) {
             return Err(Doubt::NoReference);

@@ -11,11 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use campaign::RunRequest;
 use campaign::refuse_mistake;
 use os::disk::FileId;
 use os::message::{Exit, Stream};
 use os::packet::{Connection, Content, Segment};
-use programs::host::SnapshotRequests;
+use programs::host::context::HostContext;
 use programs::host::exit::ExitVerdict;
 use programs::host::supervisor::{Supervisor, SupervisorAction};
 use programs::host::transcript::SharedTranscript;
@@ -24,6 +25,7 @@ use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
 use sim::{Io, Time};
 
+use super::SuiteContext;
 use super::baseline::Baseline;
 use super::connections::Connections;
 use super::controls::ControlSettings;
@@ -32,7 +34,7 @@ use super::incident::SuiteIncident;
 use super::interceptor::Interceptor;
 use super::log::SharedLog;
 use super::pass::SuitePass;
-use super::trial::{BaselineOfRun, SharedTrial, Trial, TrialRun};
+use super::trial::{SharedTrial, Trial, TrialRun};
 use super::{SUITE_FACT, Suite};
 use crate::Application;
 use crate::runners::OutputReader;
@@ -101,8 +103,9 @@ pub fn boot(
     surroundings: Box<dyn Surroundings>,
     io: &Io<'_, Vocabulary>,
 ) -> (Box<dyn Supervisor>, bool) {
-    let log = io.context().get::<SharedLog>().expect("a scenario with a suite has a log");
-    let control = io.context().get::<ControlSettings>();
+    let (context, hosts) = (SuiteContext::of(io.shared()), HostContext::of(io.shared()));
+    let log = context.log.clone().expect("a scenario with a suite has a log");
+    let control = context.control.clone();
     let at = {
         let mut log = log.lock();
         let is_pass = log.running().map(|pass| pass.began = io.run_time()).is_some();
@@ -119,14 +122,14 @@ pub fn boot(
     let may_end_early =
         !application.has_check && log.lock().has_point && (log.lock().is_brief || !application.has_own_code());
     let supervisor = SuiteSupervisor {
-        trial: io.context().get().or(rehearsal),
-        baseline: io.context().get::<BaselineOfRun>().map(|it| it.0.clone()).unwrap_or_default(),
+        trial: context.trial.clone().or(rehearsal),
+        baseline: context.baseline.clone(),
         watch: (may_end_early && at == Some(0) && control.is_none()).then(VariantWatch::default),
         application: Arc::clone(application),
         suite: suite.clone(),
         surroundings,
         log,
-        transcript: io.context().get().expect("a scenario with a suite has a transcript"),
+        transcript: hosts.recording.transcript.clone().expect("a scenario with a suite has a transcript"),
         control,
         at,
         connections: Connections::default(),
@@ -172,7 +175,7 @@ impl SuiteSupervisor {
 
     /// Lets each program of the calm run leave a snapshot, from which its variants resume.
     fn request_snapshots(io: &Io<'_, Vocabulary>) {
-        io.context().get::<SnapshotRequests>().iter().for_each(|requests| requests.request());
+        HostContext::of(io.shared()).snapshot_requests.iter().for_each(|requests| requests.request());
     }
 
     fn with_pass<T>(&self, action: impl FnOnce(&mut SuitePass) -> T) -> T {
@@ -249,7 +252,7 @@ impl Supervisor for SuiteSupervisor {
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.surroundings.on_line(line, io);
-        io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
+        RunRequest::of(io.shared()).last_lines.iter().for_each(|last| last.push(line));
         let line = campaign::plain(line);
         // Control runs must compare failures, so only whole results count.
         _ = self.reader.read(&line);

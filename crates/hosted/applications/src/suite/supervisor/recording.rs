@@ -11,11 +11,11 @@ use super::{SuiteSupervisor, refuse};
 use crate::runners::Timing;
 use crate::runners::result::TestResult;
 use crate::suite::SUITE_FACT;
+use crate::suite::SuiteContext;
 use crate::suite::baseline::Baseline;
 use crate::suite::connections::PATIENCE_MIN;
 use crate::suite::early_end::has_shown_recovery;
 use crate::suite::exchange::{Turn, describe};
-use crate::suite::incident::SuiteIncident;
 use crate::suite::pass::{PassEnd, SuitePass, Test};
 use crate::suite::trial::{self, Trial, TrialRun, TrialStep};
 
@@ -84,7 +84,7 @@ impl SuiteSupervisor {
         self.has_verdict |= may_leave && baseline.is_some_and(|it| has_shown_recovery(&log, &it, has_own_code));
         drop(log);
         self.connections.turn = Turn { tests: position + 1, earlier: 0 };
-        let incident = io.context().get::<SuiteIncident>().filter(|it| (it.pass, it.test) == (at, position));
+        let incident = SuiteContext::of(io.shared()).incident.clone().filter(|it| (it.pass, it.test) == (at, position));
         self.due = self.due.take().or(incident);
         if is_last {
             sim::halt();

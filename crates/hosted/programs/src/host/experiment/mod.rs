@@ -47,7 +47,7 @@ const WINDOW: u32 = 1 << 30;
 /// A silent connection acts as after the heal from this time of an experiment on.
 const SILENCE: Duration = Duration::from_secs(10);
 
-/// A constant that makes a run an experiment. The run halts after its last step.
+/// The steps that follow a moment of a run. The run halts after the last one.
 pub struct Experiment {
     pub start: Time,
     /// The machine that takes the steps. Its program is a part of the load.
@@ -117,17 +117,21 @@ pub(super) enum Arrival {
 }
 
 impl Participant {
-    pub(super) fn new(is_load: bool, io: &Io<'_, Vocabulary>) -> Option<Participant> {
-        let (experiment, transcript) = (io.context().get::<Experiment>()?, io.context().get::<SharedTranscript>()?);
+    pub(super) fn new(
+        experiment: Arc<Experiment>,
+        transcript: Arc<SharedTranscript>,
+        is_load: bool,
+        io: &Io<'_, Vocabulary>,
+    ) -> Participant {
         let is_driver = experiment.driver == io.id();
-        Some(Participant {
+        Participant {
             is_load: is_load || is_driver,
             must_reseed: experiment.reseeds,
             driver: is_driver.then(|| Driver::new(Arc::clone(&experiment), Arc::clone(&transcript))),
             holder: experiment.hold.filter(|it| it.node == io.id()).map(|it| Holder::new(it, Arc::clone(&transcript))),
             readings: Readings::new(experiment.reader.clone(), transcript),
             experiment,
-        })
+        }
     }
 
     /// Whether its program must not run. A client would give up, or send further requests.

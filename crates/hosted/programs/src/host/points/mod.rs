@@ -23,11 +23,11 @@ use os::disk::DiskOutput;
 use os::message::Stream;
 use sim::knobs::SUITE_MS;
 use sim::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
-use sim::{Io, NodeId, Time};
+use sim::{Io, NodeId, RunState, Time};
 
 pub(crate) use self::files::FilePoints;
 pub use self::words::gist;
-use super::calls::{CallerKind, SharedCallGraph};
+use super::calls::{CallGraph, CallerKind};
 use super::periodic::RequestRecorder;
 use super::transcript::{SetupRequests, SharedTranscript, Transcript};
 use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats};
@@ -41,6 +41,15 @@ const CLIENT: &str = "a client";
 /// A longer template of a line mostly goes on with data.
 const LINE_WORDS_MAX: usize = 16;
 
+/// What a judge wants to know about the requests of a run.
+#[derive(Clone, Default)]
+pub struct Recording {
+    pub transcript: Option<Arc<SharedTranscript>>,
+    pub setup: Option<Arc<SetupRequests>>,
+    /// Whether the run waits for several late periodic requests, as the control run for such a request does.
+    pub measures_pace: bool,
+}
+
 /// The points of one boot.
 pub(crate) struct InjectionPoints {
     /// The name of the group of each process.
@@ -48,7 +57,7 @@ pub(crate) struct InjectionPoints {
     own: String,
     replicas: Arc<[NodeId]>,
     addresses: AddressOverrides,
-    calls: Arc<SharedCallGraph>,
+    calls: RunState<CallGraph>,
     periodic: Option<RequestRecorder>,
     setup: Option<Arc<SetupRequests>>,
     transcript: Option<Arc<SharedTranscript>>,
@@ -59,7 +68,12 @@ pub(crate) struct InjectionPoints {
 
 impl InjectionPoints {
     /// Returns none in a run that has no use for points. `is_of_harness` says whether a node is a [`CallerKind::Harness`].
-    pub(super) fn new(layout: &ClusterLayout, is_of_harness: bool, io: &Io<'_, Vocabulary>) -> Option<InjectionPoints> {
+    pub(super) fn new(
+        layout: &ClusterLayout,
+        is_of_harness: bool,
+        recording: &Recording,
+        io: &Io<'_, Vocabulary>,
+    ) -> Option<InjectionPoints> {
         if !watches_points(io) {
             return None;
         }
@@ -67,7 +81,7 @@ impl InjectionPoints {
             _ if id.is_client() => CLIENT,
             name => name.unwrap_or("a node"),
         };
-        let (id, calls) = (io.id(), io.context().get::<SharedCallGraph>().unwrap_or_default());
+        let (id, calls) = (io.id(), io.shared().state::<CallGraph>().unwrap_or_default());
         let caller = match id.is_client() {
             true if io.find_knob(SUITE_MS).is_some() && io.clients().last() == Some(&id) => CallerKind::Suite,
             false if !is_of_harness => CallerKind::Application,
@@ -80,9 +94,9 @@ impl InjectionPoints {
             replicas: io.nodes().iter().copied().filter(|other| name(other) == name(&id)).collect(),
             addresses: layout.addresses.clone(),
             calls,
-            periodic: RequestRecorder::new(io).filter(|_| caller == CallerKind::Application),
-            setup: io.context().get(),
-            transcript: io.context().get(),
+            periodic: RequestRecorder::new(recording.measures_pace, io).filter(|_| caller == CallerKind::Application),
+            setup: recording.setup.clone(),
+            transcript: recording.transcript.clone(),
             expiry: None,
             files: FilePoints::new(),
         })

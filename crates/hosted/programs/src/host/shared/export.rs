@@ -6,7 +6,7 @@ use os::disk::{DiskOutput, Entry};
 use os::shared::Act;
 use sim::file_system::Kind;
 use sim::sharing::SharedFile;
-use sim::{NodeId, RunContext};
+use sim::{NodeId, Shared};
 
 use super::SharedVolumes;
 use crate::host::disk::kind;
@@ -23,8 +23,9 @@ struct VolumeTree {
     files: BTreeMap<u64, (Kind, Vec<u8>)>,
 }
 
-pub(super) fn files(context: &RunContext, id: NodeId, at_boot: bool) -> Vec<SharedFile> {
-    let (volumes, mut files) = (context.lock::<SharedVolumes>().expect("both are in the context"), Vec::new());
+pub(crate) fn exported_files(shared: &Shared, id: NodeId, at_boot: bool) -> Vec<SharedFile> {
+    let mut files = Vec::new();
+    let Some(volumes) = shared.lock::<SharedVolumes>() else { return files };
     let Some(member) = volumes.members.get(&id) else { return files };
     // A machine whose service has completed boots without its mounts.
     let history = if at_boot && member.is_running { &volumes.history[..member.found] } else { &volumes.history };

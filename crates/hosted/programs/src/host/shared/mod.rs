@@ -14,15 +14,16 @@ mod history;
 mod uses;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use os::disk::DiskOutput;
 use os::message::{Input, MountPoint};
 use os::shared::{Act, Report, Source, VolumeId, events};
 use sim::labels::UNTESTED_SYNCS;
-use sim::sharing::{SharedFiles, publish, wake};
-use sim::{Io, Moment, NodeId, RunContext, RunState};
+use sim::sharing::{publish, wake};
+use sim::{Io, Moment, NodeId, RunState};
 
+pub(crate) use self::export::exported_files;
 use self::facts::UnclosedFiles;
 use self::uses::KernelLocalFileUses;
 use crate::diagnostics::ending::give_up;
@@ -65,16 +66,10 @@ struct MountingNode {
 /// The handle by which one boot of a node uses the shared volumes, until its program ends.
 pub(super) struct VolumeHandle {
     own: NodeId,
-    volumes: Arc<Mutex<SharedVolumes>>,
+    volumes: RunState<SharedVolumes>,
 }
 
 impl SharedVolumes {
-    /// Gives the processes of a run their volumes.
-    pub fn share(state: &RunState<SharedVolumes>, context: &mut RunContext) {
-        context.share(state);
-        context.insert(Arc::new(SharedFiles(export::files)));
-    }
-
     fn change(&mut self, own: NodeId, report: &Arc<Report>, change: &DiskOutput, io: &mut Io<'_, Vocabulary>) {
         let (moment, len) = match change {
             DiskOutput::Write(.., bytes) => (Some(Moment::Write), bytes.len()),
@@ -147,7 +142,7 @@ impl VolumeHandle {
             return None;
         }
         // A plain scenario can run the nodes of a file by its name, without its checks.
-        let share = VolumeHandle { own: io.id(), volumes: io.context().get().unwrap_or_default() };
+        let share = VolumeHandle { own: io.id(), volumes: io.shared().state().unwrap_or_default() };
         let mut volumes = share.lock();
         history::compact(&mut volumes.history);
         let (name, found) = (name.to_owned(), volumes.history.len());
@@ -207,7 +202,7 @@ impl VolumeHandle {
 
     /// A limit ends the run by a panic.
     fn lock(&self) -> MutexGuard<'_, SharedVolumes> {
-        self.volumes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.volumes.lock()
     }
 }
 

@@ -63,7 +63,7 @@ pub(crate) struct RunProgress {
 
 /// Reads or changes the progress of this run. The action must not call this again.
 pub(crate) fn with<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut RunProgress) -> T) -> T {
-    match io.context().lock() {
+    match io.shared().lock() {
         Some(mut progress) => action(&mut progress),
         // A plain scenario can run the nodes of a file by its name, without its checks.
         None => action(&mut RunProgress::default()),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::ErrorLog;
+use campaign::{ErrorLog, RunRequest};
 use fault_sweep::RequestTimings;
 use programs::host::periodic::RESUMED;
 use programs::host::shared::SharedVolumes;
@@ -12,8 +12,7 @@ use programs::record::is_sentence;
 use programs::supervision::startup::StartupProgress;
 use programs::vocabulary::Vocabulary;
 use sim::{
-    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
-    WarmUp,
+    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunState, Shared, WarmUp,
 };
 
 use super::{ClientStage, ClientState, FinalReadTracker, NodeStage, NodeState, RunProgress, TURN_ENDED};
@@ -103,10 +102,10 @@ impl Liveness<Vocabulary> for RecoveryProperty {
         self.description.time_for_suite()
     }
 
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.progress);
-        SharedVolumes::share(&self.volumes, context);
-        *self.errors.lock() = context.get();
+    fn share_state(&self, shared: &mut Shared) {
+        shared.add(&self.progress);
+        shared.add(&self.volumes);
+        self.errors.lock().clone_from(&RunRequest::of(shared).errors);
     }
 
     /// Lets the faults wait for all nodes, for the set-up, and for a first answer.

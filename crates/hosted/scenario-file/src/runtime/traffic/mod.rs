@@ -21,8 +21,9 @@ use campaign::refuse_mistake;
 use clients::Program;
 use clients::poller::{self, Answer};
 use os::message::{Exit, Stream};
+use programs::host::context::HostContext;
 use programs::host::exit::ExitVerdict;
-use programs::host::listener::{OutputEvent, OutputListener};
+use programs::host::listener::OutputEvent;
 use programs::host::supervisor::{Supervisor, SupervisorAction};
 use programs::launch::setup::{BootSettings, Setup};
 use programs::supervision::reported::state;
@@ -283,7 +284,7 @@ pub(crate) fn state_learned(
     io: &mut Io<'_, Vocabulary>,
 ) {
     state(LEARNED, 0, format_args!("{fact}"), io);
-    if let Some(listener) = io.context().get::<OutputListener>() {
+    if let Some(listener) = &HostContext::of(io.shared()).listener {
         listener.show(OutputEvent::Learned { sentence: sentence.unwrap_or(fact), working_path }, io);
     }
 }

@@ -1,18 +1,21 @@
-//! A value that a campaign carries from one part of a search to another, and never reads.
+//! A value that a crate carries for a crate above it, and never reads.
 
 use std::any::Any;
 use std::fmt;
-use std::panic::RefUnwindSafe;
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
-/// At most one value, of a type that only its search knows. Clones share it, and only they are equal.
-#[derive(Clone, Default)]
-pub struct Annex(Option<Arc<dyn Any + Send + Sync + RefUnwindSafe>>);
+/// At most one value, of a type that only its owner knows. Clones share it, and only they are equal.
+#[derive(Default)]
+pub struct Annex(
+    /// A `World` must stay `UnwindSafe`, and a value may hold closures. A panic ends the run that could have changed it.
+    AssertUnwindSafe<Option<Arc<dyn Any + Send + Sync>>>,
+);
 
 impl Annex {
     /// Holds a value.
-    pub fn new(value: impl Any + Send + Sync + RefUnwindSafe) -> Annex {
-        Annex(Some(Arc::new(value)))
+    pub fn new(value: impl Any + Send + Sync) -> Annex {
+        Annex(AssertUnwindSafe(Some(Arc::new(value))))
     }
 
     /// Returns the value, if there is one.
@@ -28,7 +31,7 @@ impl Annex {
     ///
     /// # Panics
     /// Panics if the value has another type.
-    pub fn edit<T: Any + Clone + Default + Send + Sync + RefUnwindSafe>(&mut self) -> &mut T {
+    pub fn edit<T: Any + Clone + Default + Send + Sync>(&mut self) -> &mut T {
         if self.0.as_mut().and_then(Arc::get_mut).is_none() {
             *self = Annex::new(self.get::<T>().cloned().unwrap_or_default());
         }
@@ -37,9 +40,15 @@ impl Annex {
     }
 }
 
+impl Clone for Annex {
+    fn clone(&self) -> Annex {
+        Annex(AssertUnwindSafe(self.0.clone()))
+    }
+}
+
 impl PartialEq for Annex {
     fn eq(&self, other: &Annex) -> bool {
-        match (&self.0, &other.0) {
+        match (&*self.0, &*other.0) {
             (Some(own), Some(other)) => Arc::ptr_eq(own, other),
             (own, other) => own.is_none() && other.is_none(),
         }
