@@ -54,7 +54,7 @@ const RULES: &[Rule] = &[
     // It has the only `unsafe` code in a test of a state machine.
     Rule { name: "intercept", inside: &[], outside: Only(&[]) },
     // The engine knows no system under test, and has no dependency that could make two runs differ.
-    Rule { name: "sim", inside: &["intercept"], outside: Only(&["crc32c", "rand_chacha", "serde"]) },
+    Rule { name: "sim", inside: &["intercept"], outside: Only(&["crc32c", "rand_chacha", "serde", "serde_json"]) },
     // Checkers work for any implementation, so they know no core.
     Rule { name: "oracle", inside: &["sim"], outside: Only(&["serde"]) },
     // All adapters share this crate, so it knows no core. The loggers are optional.
@@ -119,7 +119,7 @@ const RULES: &[Rule] = &[
     Rule {
         name: "applications",
         inside: &["campaign", "decoders", "fault-sweep", "os", "programs", "sim", "databases"],
-        outside: Only(&["parking_lot", "roxmltree", "serde_json", "shlex", "thiserror"]),
+        outside: Only(&["parking_lot", "roxmltree", "serde", "serde_json", "shlex", "thiserror"]),
     },
     Rule {
         name: "scenario-file",
@@ -371,15 +371,11 @@ fn engine_code_names_no_protocol() {
 const OF_APPLICATIONS: [&str; 9] =
     ["flaky", "route", "routes", "rhythm", "rhythms", "http", "database", "sql", "pytest"];
 
-/// It reads the two requests in the mode of a stored case.
-const READER_OF_OVERLAPS: &str = "crates/campaign/src/corpus/search/tried.rs";
-
 #[test]
 fn campaign_code_names_no_route_database_or_flaky_test() {
     for Source { path, text } in sources("crates/campaign/src").iter().filter(|it| !it.path.ends_with("tests.rs")) {
         let code = without_comments_or_strings(without_tests(text));
-        let is_allowed = |part: &str| part == "route" && path.ends_with(READER_OF_OVERLAPS);
-        let found = words(&code).flat_map(parts).find(|it| OF_APPLICATIONS.contains(&it.as_str()) && !is_allowed(it));
+        let found = words(&code).flat_map(parts).find(|it| OF_APPLICATIONS.contains(&it.as_str()));
         assert_eq!(found, None, "{}: this belongs behind `Search`", path.display());
     }
 }

@@ -7,9 +7,9 @@ use proptest::prelude::*;
 use shrink::{Shrunk, Size};
 use sim::dense::Attack;
 use sim::{
-    Action, Case, ClientLoad, CrashModel, Cue, Delay, DelayAmount, DependencyFault, Disks, Domain, Examination, Fate,
-    Fault, Heal, Hex, Item, Learned, MemberStep, Mode, Network, NodeId, ON_SYNC, Plan, PlanStyle, Point, RequestId,
-    RunOptions, Settings, SpinLoop, Target, ThreadSchedule, Time, Trigger, VersionStep, When, sample,
+    Action, Case, ClientLoad, CrashModel, Cue, DependencyFault, Disks, Domain, Fate, Fault, Heal, Hex, Item, Learned,
+    MemberStep, Mode, Network, NodeId, ON_SYNC, Plan, PlanStyle, Point, RequestId, RunOptions, Settings, SpinLoop,
+    Target, ThreadSchedule, Time, Trigger, VersionStep, When, sample,
 };
 
 use crate::registered;
@@ -173,20 +173,15 @@ prop_compose! {
 
 prop_compose! {
     fn mode()(
-        (is_dense, is_calm, is_brief, is_examined) in any::<(bool, bool, bool, bool)>(),
+        (is_dense, is_calm, is_brief) in any::<(bool, bool, bool)>(),
         request in option::of((any_node(), label())),
-        delays in option::of(vec((label(), any::<(bool, u64, u64, u32)>()), 0..3)),
-        variation in number(),
+        own in vec((label(), any::<u64>()), 0..3),
     ) -> Mode {
-        let delay = |(kind, (has_time, value, test_hash, place_hash))| {
-            let amount = if has_time { DelayAmount::TimeNs(value) } else { DelayAmount::Seed(value) };
-            Delay { kind, amount, test_hash, place_hash }
-        };
         let mut mode = Mode::default();
-        (mode.dense, mode.examination) = (is_dense.then_some(Attack::Reordering), is_examined.then_some(Examination::Leak));
-        (mode.is_calm, mode.is_brief, mode.delay_variation) = (is_calm, is_brief, variation);
+        mode.dense = is_dense.then_some(Attack::Reordering);
+        (mode.is_calm, mode.is_brief) = (is_calm, is_brief);
         mode.awaited_request = request.map(|(node, object)| RequestId::new(node, &object));
-        mode.delays = delays.map(|delays| delays.into_iter().map(delay).collect());
+        mode.of_search = own.into_iter().map(|(name, value)| (format!("own {name}"), value.into())).collect();
         mode
     }
 }
@@ -198,7 +193,7 @@ prop_compose! {
     ) -> Learned {
         let mut learned = Learned::default();
         learned.spin_loops.extend(loops.into_iter().map(|(file_hash, address, offset)| SpinLoop { file_hash, address, offset }));
-        (learned.test, learned.incident) = (test, incident);
+        (learned.part, learned.incident) = (test, incident);
         learned
     }
 }

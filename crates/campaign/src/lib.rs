@@ -175,8 +175,8 @@ pub use environment::{
     parse_seed, shell_line, shell_quoted, show_progress,
 };
 pub use errors::{
-    ErrorLog, IncidentKind, IncidentRules, OpenConnection, RunErrors, ServerError, Severity, Verdicts, first_fault,
-    without_faults,
+    ErrorKey, ErrorLog, IncidentKind, IncidentRules, OpenConnection, RunErrors, ServerError, Severity, Verdicts,
+    first_fault, without_faults,
 };
 pub use exit::Exit;
 pub use expected::Expected;

@@ -75,7 +75,7 @@ impl PartId {
 
     /// Returns the part that a case is about. A fresh seed has none.
     pub fn of_case(case: &Case) -> Option<PartId> {
-        case.learned.test.map(PartId)
+        case.learned.part.map(PartId)
     }
 
     /// Returns its number.
@@ -86,7 +86,7 @@ impl PartId {
     /// Lets a run fail by this part.
     pub fn fail(self, violation: Finding, outcome: &mut Outcome) {
         outcome.end = End::Failed(Box::new(violation));
-        outcome.learned.test = Some(self.0);
+        outcome.learned.part = Some(self.0);
     }
 
     /// Returns the label that a run reaches if this part passes, although it fails in the baseline.

@@ -35,7 +35,7 @@ pub struct UntestedValues(pub BTreeMap<String, BTreeSet<u64>>);
 
 impl SweptPoint {
     /// Whether a fault has struck it, in each setting that needs that.
-    pub(crate) fn has_had(&self, fault: &str) -> bool {
+    pub fn has_had(&self, fault: &str) -> bool {
         self.faults[fault] > 0 && !self.unfinished.contains(fault)
     }
 
@@ -49,7 +49,8 @@ impl SweptPoint {
 }
 
 impl UntestedValues {
-    pub(crate) fn is_empty(&self) -> bool {
+    /// Whether each value has been tested.
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 

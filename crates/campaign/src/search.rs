@@ -46,6 +46,26 @@ pub trait Search: Send + Sync {
         None
     }
 
+    /// Checks [its part](sim::Mode::of_search) of the mode of a case, before the case runs.
+    ///
+    /// # Errors
+    /// Fails at an unknown field, and at a wrong value.
+    fn check_mode(&self, case: &Case) -> serde_json::Result<()> {
+        let overlap = case.mode.overlap.as_ref().map(|_| "overlap");
+        let unknown = case.mode.of_search.keys().map(String::as_str).chain(overlap).next();
+        unknown.map_or(Ok(()), |name| Err(serde::de::Error::custom(format!("unknown field `{name}`"))))
+    }
+
+    /// Names what the run of a case has tried, if that run is a complete search for its failure. No further run then follows a fix.
+    fn tried_by_run(&self, _: &Case) -> Option<String> {
+        None
+    }
+
+    /// Whether the failure of a case can come and go with the timing, so that variations of the case may show it again.
+    fn depends_on_timing(&self, _: &Case) -> bool {
+        true
+    }
+
     /// Returns its share in a report without any run.
     fn tally(&self) -> Box<dyn Tally> {
         Box::new(NoTally)

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use serde::Serialize;
 use sim::Annex;
 
 use crate::fields::Fields;
 use crate::health_check::HealthCheck;
+use crate::points::{SweptPoint, UntestedValues};
 
 /// The share of a search in one report. The defaults add nothing.
 pub trait Tally: CloneTally + Send + Sync {
@@ -34,6 +36,11 @@ pub trait Tally: CloneTally + Send + Sync {
     /// Returns the number of runs with overlapping requests. Judges make them, so the campaign does not see them.
     fn overlapped_runs(&self) -> u64 {
         0
+    }
+
+    /// Describes the first round from what the search has [tried](crate::search::Planner::tried), if it has such a round.
+    fn first_round(&self, _: &[SweptPoint], _: &UntestedValues) -> Option<FirstRound> {
+        None
     }
 
     /// Returns what the report says for it.
@@ -73,16 +80,27 @@ pub struct Totals {
     /// Whether a model or a check of the user has judged any data.
     pub has_data_checker: bool,
     /// Only a campaign in which the search has [begun](crate::search::Search::begin) has one.
-    pub first_round: Option<FirstRound>,
+    pub search: Option<SearchState>,
 }
 
-/// How far the first round of a search has come.
+/// How far a search has come.
 #[derive(Clone, Copy)]
-pub struct FirstRound {
-    /// Whether it has tried each of its faults.
-    pub is_complete: bool,
+pub struct SearchState {
+    /// Whether it has tried each fault of its first round.
+    pub has_finished_first_round: bool,
     /// Whether it has found [nothing to disturb](crate::search::Progress::lacks_targets).
     pub lacks_targets: bool,
+}
+
+/// The pairs of a point and a fault that a search tries before all others.
+#[derive(Clone, Debug, Serialize)]
+pub struct FirstRound {
+    /// A sentence about them.
+    pub line: String,
+    /// The number of those that it has tried.
+    pub tried: usize,
+    /// The number of all.
+    pub known: usize,
 }
 
 /// The occurrences of one fact or label.

@@ -125,7 +125,10 @@ impl Workload {
         let suspects = match chooser {
             Chooser::Line => self.delays.suspects()?,
             Chooser::Case(case) => {
-                cli::delayed_tests_of(&Place::from_env()?.resolve(case)).map(Suspects::Named).unwrap_or_default()
+                // A second reader would find a pipe empty.
+                let file = Some(Place::from_env()?.resolve(case)).filter(|path| path.is_file());
+                let stored = file.and_then(|path| campaign::read_case(&path).ok());
+                stored.map_or(Suspects::None, |stored| Suspects::delayed_in(&stored.case))
             }
             Chooser::Corpus => Suspects::None,
         };

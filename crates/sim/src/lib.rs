@@ -134,9 +134,8 @@ pub use case::labels::{
     ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, RESTARTS, SWITCHES, UNANSWERED, UNREAD,
 };
 pub use case::model::{
-    Action, Case, Cue, Delay, DelayAmount, DependencyFault, DependencyFaults, Examination, Item, Learned, LoadRequest,
-    MemberStep, Mode, Moment, Plan, READ_TIMEOUT_MAX, RUN_TIME, RequestId, Settings, SpinLoop, TransactionFault,
-    Trigger, VersionStep, When, Wording,
+    Action, Case, Cue, DependencyFault, DependencyFaults, Item, Learned, MemberStep, Mode, Moment, Plan,
+    READ_TIMEOUT_MAX, RUN_TIME, RequestId, Settings, SpinLoop, TransactionFault, Trigger, VersionStep, When, Wording,
 };
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{
@@ -149,9 +148,9 @@ pub use case::spec::{
 };
 pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops, without_back_off};
 pub use case::swarm::arranged::order_before_boot;
+pub use case::sweep::is_disturbance;
 pub use case::template::{Prefix, TestCommand};
 pub use case::upgrades::{Rollback, Versions};
-pub use case::variant::is_disturbance;
 pub use case::{knobs, labels};
 pub use engine::closures::{EachFact, NodeProperty, Statement};
 pub use engine::context::RunContext;
@@ -198,8 +197,8 @@ pub use judge::survival::{
 };
 pub use vocabulary::{
     Annex, Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId,
-    Payload, Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, SegmentKind, Status, Time, content_hash,
-    hash_printed, interned, is_of_engine, mix, property_of, sample,
+    Payload, Plain, PlainProtocol, Protocol, Refusal, Request, STOPPED, Salts, Seed, SegmentKind, Status, Time,
+    content_hash, hash_printed, interned, is_of_engine, mix, property_of, sample,
 };
 
 /// The parts of a protocol test that its builder puts together.
@@ -240,17 +239,21 @@ pub mod sharing {
     pub use crate::engine::process::sharing::{publish, wake};
 }
 
-/// The points of a run, and the variants that strike them.
+/// The points of a run, and what a search needs to inject faults there.
 pub mod sweep {
+    /// The ids of the items that a sweep adds.
+    pub mod ids {
+        pub use crate::case::ids::{SEQUELS, SWEPT};
+    }
+
     pub use crate::case::point::{
         CHILD_WORK, FaultPlace, Occurrence, Passage, PointClass, PointKey, PointKind, Purpose, REST, Sighting,
         THREAD_WORK,
     };
     pub use crate::case::shape::Shape;
-    pub use crate::case::variant::{
-        Base, HEAL_HORIZON_NS, REPETITIONS, Sequel, Strike, Sweeps, Tail, demands_periodic_requests, is_swept,
-        is_variant, make_calm, struck_points,
-    };
+    pub use crate::case::swarm::everyday::vanishings;
+    pub use crate::case::swarm::restarts::restarts;
+    pub use crate::case::sweep::{HEAL_HORIZON_NS, SweepRules, Sweeps, is_swept, is_variant, struck_points, sync_ns};
     pub use crate::engine::point_log::PointLog;
     pub use crate::engine::process::Interference;
     pub use crate::engine::process::points::{add_work, end_variant, pass_point, take_interference, watches_points};

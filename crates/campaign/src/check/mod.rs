@@ -37,7 +37,6 @@ use crate::pipeline::{
 };
 use crate::quantity::Span;
 use crate::report::extent::{despite, row};
-use crate::report::swept::Swept;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError};
 use crate::runner::Campaign;
@@ -221,7 +220,7 @@ impl Check<'_> {
         }
         let has_known = !line.is_empty();
         if self.settings.is_verbose {
-            let swept = report.swept.iter().flat_map(Swept::lines);
+            let swept = report.swept.iter().flat_map(|swept| swept.lines(report.first_round()));
             let counts =
                 report.median_seed().map(|it| it.to_string()).into_iter().chain(swept).chain(report.dense.line());
             counts.for_each(|counts| _ = write!(line, "\n{name}: {counts}"));

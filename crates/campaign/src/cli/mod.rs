@@ -70,7 +70,7 @@ pub use self::progress::{deferring_signals, interruption, is_interrupted};
 pub use self::results::cases_of;
 pub use self::tree::{assert_examples, examples, parse, refuse, with_examples};
 pub use self::values::duration;
-pub use crate::corpus::{command_of, delayed_tests_of, list as cases_of_scenario, list_all as all_cases};
+pub use crate::corpus::{command_of, list as cases_of_scenario, list_all as all_cases};
 use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog, limit_runs, within};
 pub use crate::environment::{shell_line, shell_quoted};
 pub use crate::exit::Exit;

@@ -14,7 +14,7 @@ use crate::run::{Failure, Runs};
 use crate::scenario::Scenario;
 use crate::scenario::command::Unrunnable;
 use crate::stored::{Expect, StoredCase};
-use crate::triage::{self, Acceptance, AcceptedCase, FailureKey, SimilarityKey, SuspectedFaults};
+use crate::triage::{self, Acceptance, AcceptedCase, CaseShape, FailureKey, SuspectedFaults};
 
 /// The reason for each accepted gap of a scenario, by the name of the gap. A gap is no run, so it has no case.
 pub(crate) type KnownGaps = BTreeMap<String, String>;
@@ -129,7 +129,7 @@ impl KnownCase {
         corpus: &Path,
         runs: &Runs<'_>,
     ) -> io::Result<Option<KnownCase>> {
-        let key_of = |stored: &StoredCase| similarity(stored).map(SimilarityKey::without_finding);
+        let key_of = |stored: &StoredCase| similarity(stored).map(CaseShape::without_finding);
         let worded = |failure: &Failure| FailureKey::worded(&failure.finding, failure.accepted.as_ref());
         let (failure_key, key) = (worded(failure), key_of(stored));
         for path in list(corpus, &stored.case.scenario)? {

@@ -75,13 +75,6 @@ pub fn command_of(path: &Path) -> Option<crate::stored::TestCommand> {
     read(Some(path).filter(|path| path.is_file())?).ok()?.command
 }
 
-/// Returns the tests of the case in a file, if they fail by its delays. Its run then needs no other test.
-#[cfg(feature = "cli")]
-pub fn delayed_tests_of(path: &Path) -> Option<Vec<String>> {
-    let mode = read(Some(path).filter(|path| path.is_file())?).ok()?.case.mode;
-    mode.tests.filter(|_| mode.delays.is_some_and(|delays| !delays.is_empty()))
-}
-
 /// Whether a file is a case of an older format.
 pub(crate) fn has_older_format(path: &Path) -> bool {
     let header = fs::read(path).ok().and_then(|text| serde_json::from_slice::<Header>(&text).ok());

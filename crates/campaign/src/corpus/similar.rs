@@ -1,12 +1,12 @@
 //! The similarity of stored cases.
 
 use crate::stored::StoredCase;
-use crate::triage::SimilarityKey;
+use crate::triage::CaseShape;
 
 /// Returns `None` for a case without a recorded failure.
-pub(super) fn similarity(StoredCase { case, found, expect, shrunk, .. }: &StoredCase) -> Option<SimilarityKey> {
+pub(super) fn similarity(StoredCase { case, found, expect, shrunk, .. }: &StoredCase) -> Option<CaseShape> {
     let found = found.as_ref()?;
-    Some(SimilarityKey::new(case, &found.signature, &found.identity, expect.finding(), shrunk.is_some()))
+    Some(CaseShape::new(case, &found.signature, &found.identity, expect.finding(), shrunk.is_some()))
 }
 
 #[cfg(test)]
@@ -22,7 +22,7 @@ pub(super) mod tests {
         changed(|_| ())
     }
 
-    fn key(change: impl FnOnce(&mut serde_json::Value)) -> Option<SimilarityKey> {
+    fn key(change: impl FnOnce(&mut serde_json::Value)) -> Option<CaseShape> {
         similarity(&changed(change))
     }
 

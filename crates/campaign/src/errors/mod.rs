@@ -3,6 +3,7 @@
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
+mod key;
 #[cfg(test)]
 mod tests;
 mod verdict;
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use sim::{Annex, Claim, End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
+pub use self::key::ErrorKey;
 pub(crate) use self::verdict::{BaselineErrors, doubt_spin};
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::figure::Figures;
@@ -71,8 +73,9 @@ pub enum Severity {
 pub struct ServerError {
     /// None for an ordinary error, and for an exit that fails the run.
     pub incident: Option<IncidentKind>,
-    /// The same in each run and on each node of the service. It has 32 bits, and is not 0.
-    pub key: u64,
+    /// What it has in common with the same error of another run.
+    #[serde(flatten)]
+    pub key: ErrorKey,
     /// The node.
     pub node: NodeId,
     /// The name of its host.
@@ -88,19 +91,9 @@ pub struct ServerError {
     /// intact data. That lowers its [severity](Self::severity).
     #[serde(rename = "is_outage")]
     pub is_minor: bool,
-    /// The keys of its shorter forms. In another run, a crash can come between two lines of its traceback. And an older case names a
-    /// finding without its route or test.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub heads: Vec<u64>,
-    /// The keys of the statements that may have caused a finding in the data. A stored case may have accepted it by one of these.
-    #[serde(skip)]
-    pub aliases: Vec<u64>,
     /// For an exit after an error: the key of that error, and the exit without it.
     #[serde(skip)]
     pub unexplained: Option<(u64, Box<ServerError>)>,
-    /// For an exit that is an incident: what it has in common with the same exit after any other line.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub exit_key: Option<u64>,
     /// For an exit: the incident that it quotes, and replaces in reports.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stands_for: Option<Box<ServerError>>,
@@ -299,13 +292,13 @@ impl RunErrors {
             quoted.filter(|error| error.incident.is_some()).cloned()
         };
         let has_room = self.merged.len() < KEPT_MAX;
-        let new = merged.filter(|new| has_room && self.merged.iter().all(|error| error.key != new.key));
+        let new = merged.filter(|new| has_room && self.merged.iter().all(|error| error.key.id != new.key.id));
         self.merged.extend(new);
     }
 
     /// An error that has also come before the first fault explains no exit: a server can log one for each wrong password.
     pub(crate) fn forget_routine(&mut self, first_fault: Time) {
-        let routine = Vec::from_iter(self.kept.iter().filter(|it| it.time < first_fault).map(|it| it.key));
+        let routine = Vec::from_iter(self.kept.iter().filter(|it| it.time < first_fault).map(|it| it.key.id));
         let forget = |exit: &mut ServerError| {
             let is_late = exit.time >= first_fault;
             if let Some((_, bare)) = exit.unexplained.take_if(|(key, _)| is_late && routine.contains(key)) {
@@ -318,7 +311,7 @@ impl RunErrors {
 
     fn keep(&mut self, error: ServerError) {
         // The nodes end their errors in any order.
-        if let Some(same) = self.kept.iter_mut().find(|it| (it.key, it.incident) == (error.key, error.incident)) {
+        if let Some(same) = self.kept.iter_mut().find(|it| (it.key.id, it.incident) == (error.key.id, error.incident)) {
             if error.time < same.time {
                 *same = error;
             }
@@ -343,19 +336,20 @@ impl RunErrors {
 
     /// Returns the errors that no earlier moment has shown.
     pub(crate) fn since(&self, time: Time) -> impl DoubleEndedIterator<Item = &ServerError> + Clone {
-        let is_new = move |error: &&ServerError| self.kept.iter().all(|it| it.key != error.key || it.time >= time);
+        let is_new =
+            move |error: &&ServerError| self.kept.iter().all(|it| it.key.id != error.key.id || it.time >= time);
         self.kept.iter().filter(is_new)
     }
 
     /// Returns the incident at which a case with this key has ended.
     pub(crate) fn awaited(&self, key: u64) -> Option<&ServerError> {
         let all = || self.kept.iter().chain(&self.merged);
-        all().find(|error| error.key == key).or_else(|| all().find(|error| error.has_key(key)))
+        all().find(|error| error.key.id == key).or_else(|| all().find(|error| error.key.matches(key)))
     }
 
     /// Whether an error with this key has come before this time.
     pub fn has_before(&self, key: u64, time: Time) -> bool {
-        self.kept.iter().any(|error| error.key == key && error.time < time)
+        self.kept.iter().any(|error| error.key.id == key && error.time < time)
     }
 
     /// Returns the error that best explains a violation: the exit of the failed node, or else the last new incident or error. Those of
@@ -385,13 +379,13 @@ impl RunErrors {
         let service = self.failed_service(violation);
         let behind = self.behind(violation, first_fault);
         let incident = incident.filter(|_| matches!(violation.claim, Claim::Incident { .. }));
-        let incident = incident.map(|key| self.awaited(key).map_or(key, |error| error.key));
-        let own_error = behind.filter(|error| self.is_of_failed_service(error, violation)).map(|error| error.key);
+        let incident = incident.map(|key| self.awaited(key).map_or(key, |error| error.key.id));
+        let own_error = behind.filter(|error| self.is_of_failed_service(error, violation)).map(|error| error.key.id);
         let gap = violation.shortfall().map(|shortfall| shortfall.gap as u64);
         // Shrinking may remove an error that has only come with another fault. It must not turn one exit into another.
         let others = self.since(first_fault).filter(|it| it.is_telling() && self.exit_behind(violation).is_none());
         let symptom = ServiceError::new(service.map(String::as_str), incident.or(own_error).or(gap));
-        ServerCauses::new(symptom, behind.map(|error| error.key), others.map(|error| error.key))
+        ServerCauses::new(symptom, behind.map(|error| error.key.id), others.map(|error| error.key.id))
     }
 
     fn failed_service(&self, violation: &Finding) -> Option<&String> {
@@ -408,17 +402,14 @@ impl ServerError {
     pub fn new(key: u64, node: NodeId, host: String, time: Time, sentence: String) -> ServerError {
         ServerError {
             incident: None,
-            key,
+            key: ErrorKey::new(key),
             node,
             host,
             time,
             sentence,
             lines: Vec::new(),
             is_minor: false,
-            heads: Vec::new(),
-            aliases: Vec::new(),
             unexplained: None,
-            exit_key: None,
             stands_for: None,
             comparison: Figures::default(),
             differing: Vec::new(),
@@ -429,11 +420,6 @@ impl ServerError {
     pub fn severity(&self, fail_on: &[IncidentKind]) -> Severity {
         let fails = |kind: IncidentKind| (kind.is_proven() && !self.is_minor) || fail_on.contains(&kind);
         if self.incident.is_some_and(fails) { Severity::Failure } else { Severity::Listed }
-    }
-
-    /// Whether this is its key, or that of a [shorter form](Self::heads).
-    pub fn has_key(&self, key: u64) -> bool {
-        self.key == key || self.heads.contains(&key) || self.aliases.contains(&key)
     }
 
     /// Each class has its own room, so that a flood of errors hides no incident.
@@ -449,11 +435,6 @@ impl ServerError {
     /// All reports of an outage are the same news: a database that restarts refuses its clients in three wordings.
     pub(crate) fn repeats_outage(&self, other: &ServerError) -> bool {
         [self, other].iter().all(|error| error.incident == Some(IncidentKind::Outage))
-    }
-
-    /// Whether it is the beginning of the traceback of another error.
-    pub(crate) fn is_head_of(&self, other: &ServerError) -> bool {
-        self.key != other.key && other.heads.contains(&self.key)
     }
 
     /// Returns the time of the plan until which a run without faults must last, to tell whether the error needs a fault.

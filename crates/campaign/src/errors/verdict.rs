@@ -28,7 +28,7 @@ impl BaselineErrors {
 
     pub(crate) fn of<'a>(errors: impl Iterator<Item = &'a ServerError>) -> BaselineErrors {
         let errors = errors.filter(|error| !error.is_spin());
-        BaselineErrors(errors.flat_map(|error| [error.key].into_iter().chain(error.exit_key)).collect())
+        BaselineErrors(errors.flat_map(|error| error.key.usual_forms()).collect())
     }
 
     pub(crate) fn merge(&mut self, other: &BaselineErrors) {
@@ -37,8 +37,7 @@ impl BaselineErrors {
 
     /// Returns the part of an error that needs a fault. A usual exit is none, whatever line precedes it, but that line can be one.
     pub(crate) fn news<'a>(&self, error: &'a ServerError) -> Option<&'a ServerError> {
-        let is_new =
-            |it: &&ServerError| !self.0.contains(&it.key) && it.exit_key.is_none_or(|key| !self.0.contains(&key));
+        let is_new = |it: &&ServerError| it.key.usual_forms().all(|id| !self.0.contains(&id));
         Some(error).filter(is_new).or(error.stands_for.as_deref().filter(is_new))
     }
 }
@@ -48,7 +47,7 @@ impl RunErrors {
     pub(crate) fn to_usual(&self) -> BaselineErrors {
         let all = self.kept.iter().chain(&self.merged);
         let mut usual = BaselineErrors::of(all.clone());
-        usual.0.extend(all.flat_map(|error| &error.heads));
+        usual.0.extend(all.flat_map(|error| &error.key.heads));
         usual
     }
 }

@@ -9,7 +9,7 @@ use crate::report::Report;
 use crate::run::{Failure, FailureClass};
 use crate::scenario::Scenario;
 use crate::stored::StoredCase;
-use crate::triage::{self, AlikeFailures, FailedRunKey, FailureKey};
+use crate::triage::{self, AlikeFailures, FailedRun, FailureKey};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
@@ -21,7 +21,7 @@ pub(super) struct Pending {
     /// The [name](AlikeFailures::name) of its file.
     pub(super) name: Option<u64>,
     /// The run keys of its runs in this campaign.
-    pub(super) run_keys: Vec<FailedRunKey>,
+    pub(super) failed_runs: Vec<FailedRun>,
 }
 
 /// The failures of this campaign and of the last one.
@@ -46,7 +46,7 @@ impl Pipeline<'_> {
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
         let all_earlier = Vec::from_iter(open.map(|old| self.with_present_key(scenario, report, old.clone())));
         let (mut earlier, mut compared) = (all_earlier.clone(), Compared::default());
-        for (failed, AlikeFailures { trigger, name, run_keys, .. }) in report.findings() {
+        for (failed, AlikeFailures { trigger, name, failed_runs, .. }) in report.findings() {
             let fresh = Some(&failed.failure).filter(|failure| failure.accepted.is_none());
             let Some(fresh) = fresh.and_then(|failure| self.unless_awaited(scenario, failure)) else { continue };
             let old = earlier.extract_if(.., |old| old.is_of(&fresh, trigger)).next();
@@ -65,7 +65,7 @@ impl Pipeline<'_> {
             history.add_failing(&evidence, failed.hits);
             let (failure, found) = (again.unwrap_or(fresh), self.printer.origin(&self.campaign, report, &failed));
             let (seed, hits) = (failed.seed, failed.hits);
-            compared.pending.push(Pending { failure, seed, hits, found, history, name, run_keys });
+            compared.pending.push(Pending { failure, seed, hits, found, history, name, failed_runs });
         }
         for history in earlier {
             if report.ignored_properties.contains(history.key.signature()) {
@@ -125,8 +125,8 @@ impl Pipeline<'_> {
             history.add_failing(evidence, 0);
             let name = history.key.name(history.trigger);
             let found = Some("only by the case of the last campaign".to_owned());
-            let (seed, run_keys) = (history.seed, Vec::new());
-            compared.pending.push(Pending { failure, seed, hits: 0, found, history, name, run_keys });
+            let (seed, failed_runs) = (history.seed, Vec::new());
+            compared.pending.push(Pending { failure, seed, hits: 0, found, history, name, failed_runs });
         } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
             history.add_clean(evidence);
             let replay = self.printer.replay_seed(&of_seed.case).to_string();

@@ -19,7 +19,7 @@ use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
 use crate::run::{Failure, ext4};
 use crate::scenario::Scenario;
 use crate::story::FailureReport;
-use crate::triage::{self, ALIKE_MAX, FURTHER_MAX, FailureKey, GroupKey, Similarity};
+use crate::triage::{self, ALIKE_MAX, FURTHER_MAX, FailureKey, Similarity};
 
 /// A failure and its stored case.
 pub(crate) struct HandledFailure {
@@ -38,8 +38,7 @@ pub(crate) struct HandledFailure {
     pub(super) was_stored: bool,
     /// Whether it has had no further run, because it is like another failure.
     pub(crate) is_brief: bool,
-    /// Those of the failure before its case was shrunk.
-    pub(super) group_key: GroupKey,
+    /// That of the failure before its case was shrunk.
     pub(super) key: FailureKey,
     pub(crate) needs: Option<Needs>,
     /// Another failure that its case has on ext4, until that is handled too.
@@ -81,7 +80,7 @@ impl Level {
     /// cannot stand for a new one.
     fn among<'a>(earlier: impl Iterator<Item = &'a FailureKey>, failure: &Failure) -> Level {
         let own = failure.key();
-        let of_servers = earlier.filter(|key| key.symptom().is_some());
+        let of_servers = earlier.filter(|key| key.is_of_server());
         match of_servers.map(|key| triage::compare(key, &own)).max() {
             Some(Similarity::Same) => Level::Trigger,
             Some(Similarity::SameMessage | Similarity::SameSymptom) => Level::Message,
@@ -138,9 +137,9 @@ impl Pipeline<'_> {
                 Level::Trigger => total,
             } - done;
             let time = if self.is_test() { self.shrink_time } else { budget.as_ref().map(|it| it.share(left)) };
-            let (standing, group_key) = (self.standing_of(&pending), pending.failure.group_key());
+            let standing = self.standing_of(&pending);
             let mut alike =
-                Vec::from_iter(failures.iter_mut().filter(|it| it.standing == standing && it.group_key == group_key));
+                Vec::from_iter(failures.iter_mut().filter(|it| it.standing == standing && it.key.is_alike(&key)));
             let is_small = pending.failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
             let effort = match (level, self.effort(time)) {
                 // Nights add triggers without an end. Those that no fresh run has shown make room.
@@ -153,12 +152,12 @@ impl Pipeline<'_> {
                 }
                 (Level::Trigger, _) => Effort::NoRun,
                 _ if pending.failure.is_proven_with_one_fault() => Effort::TwoRuns,
-                _ if !group_key.is_of_servers() && alike.len() >= ALIKE_MAX => {
+                _ if !key.is_of_server() && alike.len() >= ALIKE_MAX => {
                     alike[0].count_in(pending);
                     continue;
                 }
                 (_, Effort::Full(_)) if is_small => Effort::Full(None),
-                (_, effort) => effort.after_alike(!group_key.is_of_servers() && !alike.is_empty()),
+                (_, effort) => effort.after_alike(!key.is_of_server() && !alike.is_empty()),
             };
             let (pending, effort) = match effort {
                 Effort::Full(Some(limits)) if pending.failure.part().is_some() => {
@@ -230,11 +229,11 @@ impl Pipeline<'_> {
         of_stored: &[&HandledFailure],
         provisional: &Provisional,
     ) -> HandledFailure {
-        let Pending { failure, seed, hits, found, mut history, name, run_keys } = pending;
+        let Pending { failure, seed, hits, found, mut history, name, failed_runs } = pending;
         let name = name.filter(|_| self.goes_on_after(scenario, &failure));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
         let earlier = of_stored.iter().find_map(|stored| stored.file_for(&failure, &self.directory));
-        let file = provisional.final_file(&failure, name, &run_keys, earlier, &self.directory);
+        let file = provisional.final_file(&failure, name, &failed_runs, earlier, &self.directory);
         let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
@@ -254,7 +253,7 @@ impl Pipeline<'_> {
         let runs = self.runs(scenario);
         let (failure, rerun) = effort.confirm(&runs, failure);
         let shrinking = if let Effort::Full(shrinking) = effort { shrinking } else { None };
-        let (group_key, key, digest) = (failure.group_key(), failure.key(), failure.digest);
+        let (key, digest) = (failure.key(), failure.digest);
         let (directory, corpus, by) = (&*self.directory, &*self.place.corpus, &*self.finder);
         let named = file.as_ref().filter(|file| file.is_named).map(|file| file.path.as_path());
         let is_provisional = |path: &Path| file.as_ref().is_some_and(|file| file.is_provisional && file.path == path);
@@ -276,8 +275,7 @@ impl Pipeline<'_> {
         // Only `SIM_SEED` prints the report of such a failure.
         let effort = if is_documented && !self.is_test() { Effort::NoRun } else { effort };
         let explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
-        let handled =
-            HandledFailure { group_key, key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
+        let handled = HandledFailure { key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
         if is_documented {
             return HandledFailure { standing: Standing::Documented, ..handled };
         }
@@ -298,7 +296,6 @@ impl Pipeline<'_> {
         let (seed, first_seen, histories) = (failure.seed(), self.campaign.base.to_string(), Vec::new());
         let standing = Standing::New;
         HandledFailure {
-            group_key: failure.group_key(),
             key: failure.key(),
             is_brief,
             failure,
@@ -327,12 +324,14 @@ impl HandledFailure {
 
     /// Whether it is the failure of a server, which shares its report with all that have its symptom.
     pub(crate) fn has_symptom(&self) -> bool {
-        self.group_key.is_of_servers() && self.counts()
+        self.key.is_of_server() && self.counts()
     }
 
     /// Whether a test that reports this failure has no need to report the other one. Each finding of a server gets its line.
     pub(crate) fn stands_for(&self, other: &Failure) -> bool {
-        self.counts() && other.has_identity_of(&self.failure) && self.failure.run_key().may_explain(&other.run_key())
+        self.counts()
+            && other.has_identity_of(&self.failure)
+            && self.failure.failed_run().may_explain(&other.failed_run())
     }
 
     /// Whether both are the same failure of one part. One case is enough for that.
@@ -344,8 +343,8 @@ impl HandledFailure {
 
     /// Returns the file of a stored case, if the finding of a fresh failure can have written it in an earlier campaign.
     pub(super) fn file_for(&self, fresh: &Failure, directory: &Path) -> Option<&Path> {
-        let (file, run_key) = (self.path()?, fresh.run_key());
-        let mut names = run_key.name().into_iter().chain(run_key.names_by_class());
+        let (file, failed_run) = (self.path()?, fresh.failed_run());
+        let mut names = failed_run.name().into_iter().chain(failed_run.names_by_class());
         let is_own = names.any(|name| is_numbered(file, &corpus::named_path(directory, fresh, name)))
             && fresh.compare(&self.key) >= Similarity::SameMessage
             && self.failure.suspects().overlap(&fresh.suspects());

@@ -154,10 +154,14 @@ impl<'a> Group<'a> {
         let needs = self.first.needs.as_ref().zip(other.needs.as_ref());
         other.path().is_some()
             && match self.is_symptom() {
-                true => other.has_symptom() && self.first.group_key == other.group_key,
+                true => {
+                    other.has_symptom()
+                        && self.first.failure.stored.case.scenario == other.failure.stored.case.scenario
+                        && self.first.key.is_alike(&other.key)
+                }
                 false => {
                     self.first.standing == other.standing
-                        && self.first.failure.group_key() == other.failure.group_key()
+                        && self.first.failure.is_alike(&other.failure)
                         && (other.is_brief || needs.is_some_and(|(own, new)| own.may_be_those_of(new)))
                 }
             }

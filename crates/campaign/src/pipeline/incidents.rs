@@ -113,7 +113,7 @@ impl Announced {
 
     /// Returns those of the claimed incidents that their run without faults lacks. If that run has no result, a later one can try.
     fn confirm(&mut self, claimed: Vec<Seen>, usual: Option<&BaselineErrors>) -> Vec<Seen> {
-        self.errors.retain(|error| claimed.iter().all(|seen| seen.error.key != error.key));
+        self.errors.retain(|error| claimed.iter().all(|seen| seen.error.key.id != error.key.id));
         let Some(usual) = usual else { return Vec::new() };
         self.usual.merge(usual);
         claimed.into_iter().filter_map(|seen| seen.beyond(usual)).filter(|seen| self.add(&seen.error)).collect()
@@ -121,7 +121,8 @@ impl Announced {
 
     /// Takes an incident if it is new, and serious enough for the final list so far.
     fn add(&mut self, new: &ServerError) -> bool {
-        let is_same = |it: &ServerError| it.key == new.key || it.is_head_of(new) || new.is_head_of(it);
+        let is_same =
+            |it: &ServerError| it.key.id == new.key.id || it.key.is_head_of(&new.key) || new.key.is_head_of(&it.key);
         let before = self.errors.iter().filter(|it| it.quota() == new.quota() && it.incident <= new.incident).count();
         let is_news = new.is_telling() && before < LISTED_MAX && !self.errors.iter().any(is_same);
         self.errors.extend(is_news.then(|| new.clone()));
@@ -137,7 +138,8 @@ impl Pipeline<'_> {
 
     /// It takes at most one run without faults, so that it costs a campaign little. The latest incident needs the longest such run.
     pub(super) fn list_incidents(&self, scenario: &Scenario, report: &Report) -> Listed {
-        let is_whole = |seen: &&Seen| report.incidents.all().iter().all(|other| !seen.error.is_head_of(&other.error));
+        let is_whole =
+            |seen: &&Seen| report.incidents.all().iter().all(|other| !seen.error.key.is_head_of(&other.error.key));
         let all: Vec<&Seen> = report.incidents.all().iter().filter(is_whole).collect();
         // The report of an outage is not worth a run, and a healthy database has no other incident.
         let serious = all.iter().filter(|seen| seen.error.quota().is_none()).take(2 * LISTED_MAX);
@@ -149,7 +151,7 @@ impl Pipeline<'_> {
         let unusual = Incidents::beyond(all.into_iter().cloned(), usual.unwrap_or_default());
         let mut all = Vec::from_iter(unusual.all());
         // Such an incident has a report of its own.
-        all.retain(|seen| report.failures.iter().all(|it| it.failure.key().incident() != Some(seen.error.key)));
+        all.retain(|seen| report.failures.iter().all(|it| it.failure.key().incident() != Some(seen.error.key.id)));
         all.dedup_by(|later, first| later.error.repeats_outage(&first.error));
         let (count, mut is_listed) = (all.len(), within_quota(LISTED_MAX));
         all.retain(|seen| is_listed(seen));
@@ -172,7 +174,7 @@ impl Pipeline<'_> {
 
 /// Writes the case of an incident, and returns its file.
 fn store(runs: Runs<'_>, place: &Place, folder: &Path, seen: &Seen) -> Option<PathBuf> {
-    let name = format!("{}-{:08x}.json", seen.error.incident?.name(), seen.error.key);
+    let name = format!("{}-{:08x}.json", seen.error.incident?.name(), seen.error.key.id);
     let path = folder.join(runs.scenario.name()).join(corpus::INCIDENTS).join(name);
     let written = corpus::write(&path, &seen.case);
     if let Err(error) = &written {
@@ -216,7 +218,7 @@ mod tests {
     fn announcements_repeat_nothing_and_leave_room_for_a_more_serious_incident() {
         let error = |key, kind, heads: &[u64]| ServerError {
             incident: Some(kind),
-            heads: heads.to_vec(),
+            key: crate::errors::ErrorKey { heads: heads.to_vec(), ..crate::errors::ErrorKey::new(key) },
             ..ServerError::new(key, NodeId::node(1), String::new(), Time::ZERO, String::new())
         };
         let mut announced = Announced::default();

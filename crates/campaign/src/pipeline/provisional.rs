@@ -11,7 +11,7 @@ use super::parts::FirstPart;
 use crate::corpus;
 use crate::corpus::store::unused;
 use crate::run::Failure;
-use crate::triage::{ALIKE_MAX, FailedRunKey, FailureKey, GroupKey, RunNovelty, admit};
+use crate::triage::{ALIKE_MAX, FailedRun, FailureKey, RunNovelty, admit};
 
 /// The most failures of one signature with such a case. A text with a random word makes each failure unlike all others.
 const SIGNATURE_MAX: usize = 100;
@@ -25,8 +25,7 @@ pub(super) struct Provisional {
 
 struct Entry {
     scenario: String,
-    run_key: FailedRunKey,
-    group_key: GroupKey,
+    failed_run: FailedRun,
     /// The name under which it was announced.
     name: Option<u64>,
     /// The file, while it is provisional.
@@ -44,7 +43,7 @@ pub(super) struct FinalFile {
 
 impl Provisional {
     /// Stores the case of a failure, and returns its file. Returns `None` if earlier cases stand for it. The file gets the
-    /// [name](FailedRunKey::name_after) of the finding if the campaign `goes_on`.
+    /// [name](FailedRun::name_after) of the finding if the campaign `goes_on`.
     pub(super) fn store(
         &self,
         failure: &Failure,
@@ -52,19 +51,19 @@ impl Provisional {
         by: &str,
         goes_on: bool,
     ) -> Option<io::Result<PathBuf>> {
-        let (scenario, run_key, group_key) = (&failure.stored.case.scenario, failure.run_key(), failure.group_key());
+        let (scenario, failed_run) = (&failure.stored.case.scenario, failure.failed_run());
         // The lock is held during the write. So no seed counts as failed before its failure has a file.
         let mut entries = self.entries();
         let earlier = entries
             .iter()
-            .filter(|it| it.scenario == *scenario && it.run_key.key.signature() == run_key.key.signature());
-        let known = Vec::from_iter(earlier.clone().map(|it| it.run_key.clone()));
-        let name = run_key.name_after(&known);
-        let is_new = match run_key.name() {
-            Some(_) => name.is_some() && admit(&known, &run_key) == RunNovelty::New,
+            .filter(|it| it.scenario == *scenario && it.failed_run.key.signature() == failed_run.key.signature());
+        let known = Vec::from_iter(earlier.clone().map(|it| it.failed_run.clone()));
+        let name = failed_run.name_after(&known);
+        let is_new = match failed_run.name() {
+            Some(_) => name.is_some() && admit(&known, &failed_run) == RunNovelty::New,
             None => {
-                let alike = earlier.clone().filter(|it| it.group_key == group_key).count();
-                known.len() < SIGNATURE_MAX && alike < ALIKE_MAX && !known.contains(&run_key)
+                let alike = earlier.clone().filter(|it| it.failed_run.key.is_alike(&failed_run.key)).count();
+                known.len() < SIGNATURE_MAX && alike < ALIKE_MAX && !known.contains(&failed_run)
             }
         };
         if !is_new {
@@ -79,25 +78,25 @@ impl Provisional {
             None => write(failure, directory, by),
         };
         let path = written.as_ref().ok().filter(|(_, is_new)| *is_new).map(|(path, _)| path.clone());
-        entries.push(Entry { scenario: scenario.clone(), run_key, group_key, name, path });
+        entries.push(Entry { scenario: scenario.clone(), failed_run, name, path });
         Some(written.map(|(path, _)| path))
     }
 
-    /// Returns the file for the final case of a finding whose runs have these run keys, and gives it up if it is provisional. An
+    /// Returns the file for the final case of a finding with these runs, and gives it up if it is provisional. An
     /// `earlier` campaign may have stored the finding.
     pub(super) fn final_file(
         &self,
         failure: &Failure,
         name: Option<u64>,
-        runs: &[FailedRunKey],
+        runs: &[FailedRun],
         earlier: Option<&Path>,
         directory: &Path,
     ) -> Option<FinalFile> {
-        let (path, run_key) =
-            (corpus::named_path(directory, failure, name.unwrap_or(failure.file_number())), failure.run_key());
+        let (path, failed_run) =
+            (corpus::named_path(directory, failure, name.unwrap_or(failure.file_number())), failure.failed_run());
         let is_own = |entry: &Entry, file: &Path| match name {
-            Some(_) => runs.contains(&entry.run_key) && file.parent() == path.parent(),
-            None => entry.run_key == run_key && file == path,
+            Some(_) => runs.contains(&entry.failed_run) && file.parent() == path.parent(),
+            None => entry.failed_run == failed_run && file == path,
         };
         let mut entries = self.entries();
         let own = entries.iter_mut().find(|entry| entry.path.as_deref().is_some_and(|file| is_own(entry, file)));
@@ -108,7 +107,7 @@ impl Provisional {
         // With several jobs, a later seed with another trigger can have been first.
         let is_taken = entries
             .iter()
-            .any(|it| it.scenario == failure.stored.case.scenario && it.name == name && !runs.contains(&it.run_key));
+            .any(|it| it.scenario == failure.stored.case.scenario && it.name == name && !runs.contains(&it.failed_run));
         let path = earlier.map_or_else(|| if is_taken { unused(&path) } else { path }, Path::to_owned);
         Some(FinalFile { path, is_named: true, is_provisional: false })
     }
@@ -117,7 +116,7 @@ impl Provisional {
     pub(super) fn take(&self, scenario: &str) -> Vec<(FailureKey, PathBuf)> {
         let mut entries = self.entries();
         let own = entries.iter_mut().filter(|entry| entry.scenario == scenario);
-        own.filter_map(|entry| Some((entry.run_key.key.clone(), entry.path.take()?))).collect()
+        own.filter_map(|entry| Some((entry.failed_run.key.clone(), entry.path.take()?))).collect()
     }
 
     fn entries(&self) -> MutexGuard<'_, Vec<Entry>> {

@@ -177,11 +177,11 @@ impl Pipeline<'_> {
             CaseStatus::AsExpected { known } => Ok((known, None)),
             CaseStatus::Failed(failure) => {
                 self.announce(scenario, &failure, path);
-                let (group_key, key) = (failure.group_key(), failure.key());
-                let mut alike =
-                    findings.failures().filter(|it| it.standing == Standing::New && it.group_key == group_key);
+                let key = failure.key();
+                let own = findings.failures().filter(|it| it.failure.stored.case.scenario == scenario.name());
+                let mut alike = own.filter(|it| it.standing == Standing::New && it.key.is_alike(&key));
                 let effort = match self.effort(self.shrink_time) {
-                    effort if !group_key.is_of_servers() => effort.after_alike(alike.next().is_some()),
+                    effort if !key.is_of_server() => effort.after_alike(alike.next().is_some()),
                     _ if alike.any(|it| it.key == key) => Effort::NoRun,
                     effort => effort,
                 };

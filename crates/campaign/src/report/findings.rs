@@ -16,12 +16,13 @@ impl Report {
             }
             return;
         }
-        let (known, run_key) = (self.failures.iter().map(|failed| failed.failure.run_key()), failure.run_key());
+        let (known, failed_run) =
+            (self.failures.iter().map(|failed| failed.failure.failed_run()), failure.failed_run());
         let new = Failed { seed: failure.seed(), failure, index, hits };
-        match admit(&Vec::from_iter(known), &run_key) {
+        match admit(&Vec::from_iter(known), &failed_run) {
             RunNovelty::New => self.failures.push(new),
             RunNovelty::Same(at)
-                if run_key.key.symptom().is_some() && new.failure.cost() < self.failures[at].failure.cost() =>
+                if failed_run.key.symptom().is_some() && new.failure.cost() < self.failures[at].failure.cost() =>
             {
                 self.failures[at] = Failed { hits: self.failures[at].hits + hits, ..new };
             }
@@ -32,7 +33,7 @@ impl Report {
     /// Returns the findings, each with its simplest failure and the hits of all.
     pub(crate) fn findings(&self) -> Vec<(Failed, AlikeFailures)> {
         let member = |Failed { failure, index, hits, .. }: &Failed| DuplicateRuns {
-            run_key: failure.run_key(),
+            failed_run: failure.failed_run(),
             hits: *hits,
             cost: failure.cost(),
             index: *index,

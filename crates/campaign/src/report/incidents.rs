@@ -68,7 +68,7 @@ impl Incidents {
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
-            case.learned.incident = Some(error.key);
+            case.learned.incident = Some(error.key.id);
             let before = |(item, outcome): (&sim::Item, &ItemOutcome)| match *outcome {
                 ItemOutcome::Fired(time) if time <= error.time && is_disturbance(scenario.spec(), item) => {
                     Some((time, item.to_string()))
@@ -92,8 +92,7 @@ impl Incidents {
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        let accepted =
-            errors.all().iter().filter_map(|error| scenario.case_accepting(error.key, &error.aliases)).collect();
+        let accepted = errors.all().iter().filter_map(|error| scenario.case_accepting(&error.key)).collect();
         Incidents { seen, usual: BaselineErrors::of(usual), accepted, tally: Fields::default(), control }
     }
 
@@ -109,13 +108,13 @@ impl Incidents {
         self.accepted.extend(other.accepted);
         let all = mem::take(&mut self.seen).into_iter().chain(other.seen);
         for new in all.filter_map(|seen| seen.beyond(&self.usual)) {
-            match self.seen.iter_mut().find(|known| known.error.key == new.error.key) {
+            match self.seen.iter_mut().find(|known| known.error.key.id == new.error.key.id) {
                 Some(known) if new.cost() < known.cost() => *known = Seen { runs: known.runs + new.runs, ..new },
                 Some(known) => known.runs += new.runs,
                 None => self.seen.push(new),
             }
         }
-        self.seen.sort_by_key(|seen| (seen.error.incident, std::cmp::Reverse(seen.runs), seen.error.key));
+        self.seen.sort_by_key(|seen| (seen.error.incident, std::cmp::Reverse(seen.runs), seen.error.key.id));
         self.seen.retain(within_quota(KEPT_MAX));
     }
 
@@ -138,8 +137,8 @@ impl Seen {
     /// Returns the [part of it that needs a fault](BaselineErrors::news), with a case that ends there.
     pub(crate) fn beyond(mut self, usual: &BaselineErrors) -> Option<Seen> {
         let news = usual.news(&self.error)?;
-        if news.key != self.error.key {
-            self.case.case.learned.incident = Some(news.key);
+        if news.key.id != self.error.key.id {
+            self.case.case.learned.incident = Some(news.key.id);
             self.error = news.clone();
         }
         Some(self)

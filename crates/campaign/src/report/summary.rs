@@ -4,7 +4,7 @@ use super::{Failed, Report};
 use crate::parts::PartId;
 use crate::promise::judges_data;
 use crate::scenario::Scenario;
-use crate::tally::{FirstRound, LabelTotal, Summary, Totals};
+use crate::tally::{LabelTotal, SearchState, Summary, Totals};
 
 impl Report {
     /// Returns the words and values that the search adds.
@@ -18,8 +18,8 @@ impl Report {
             has_failure: !self.failures.is_empty(),
             has_new_failure: self.unaccepted().next().is_some(),
             has_data_checker: self.properties.iter().any(|(name, times)| *times > 0 && judges_data(name)),
-            first_round: self.swept.as_ref().map(|swept| FirstRound {
-                is_complete: swept.has_finished_first_round(),
+            search: self.swept.as_ref().map(|swept| SearchState {
+                has_finished_first_round: self.first_round().is_some_and(|round| round.tried == round.known),
                 lacks_targets: swept.lacks_targets,
             }),
         })

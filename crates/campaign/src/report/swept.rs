@@ -5,13 +5,14 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 use sim::dense::is_dense;
-use sim::sweep::{PointClass, Strike, is_swept, struck_points};
+use sim::sweep::{PointClass, is_swept, struck_points};
 use sim::{Action, Case, End, Hex, Outcome};
 
-use super::Failed;
+use super::{Failed, Report};
 use crate::points::{SweptPoint, UntestedValues};
 use crate::quantity::{counted, in_words};
 use crate::run::Failure;
+use crate::tally::FirstRound;
 
 /// The results of the variants of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -50,14 +51,6 @@ pub(crate) struct ClassTotal {
     known_pairs: u64,
 }
 
-/// The pairs of a point and a fault of the first round.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct FirstRound {
-    line: String,
-    tried: usize,
-    known: usize,
-}
-
 impl Failed {
     /// Returns the origin of its seed, and names the variant if it is one.
     pub(crate) fn origin(&self, of_seed: String) -> String {
@@ -73,6 +66,12 @@ impl Failed {
             points if points.is_empty() => of_seed,
             points => format!("by the sweep of {of_seed}, at {points}"),
         }
+    }
+}
+
+impl Report {
+    pub(crate) fn first_round(&self) -> Option<FirstRound> {
+        self.swept.as_ref().and_then(|swept| self.tally.first_round(&swept.points, &swept.untested))
     }
 }
 
@@ -140,42 +139,9 @@ impl Swept {
     }
 
     /// Returns the lines of `--verbose`: the progress, that of the first round if there is one, and the counts.
-    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn lines(&self, first_round: Option<FirstRound>) -> impl Iterator<Item = String> {
         let counts = (!self.points.is_empty()).then(|| self.counts());
-        [self.line()].into_iter().chain(self.first_round().map(|round| round.line)).chain(counts)
-    }
-
-    pub(crate) fn has_finished_first_round(&self) -> bool {
-        self.first_round().is_some_and(|round| round.tried == round.known)
-    }
-
-    pub(crate) fn first_round(&self) -> Option<FirstRound> {
-        let pairs = self.points.iter().flat_map(|point| point.faults.keys().map(|fault| (fault, point.has_had(fault))));
-        let pairs = Vec::from_iter(pairs.filter(|(fault, _)| Strike::is_of_first_round(fault)));
-        let (tried, known) = (pairs.iter().filter(|(_, is_tried)| *is_tried).count(), pairs.len());
-        let has_errors = pairs.iter().any(|(fault, _)| Strike::is_error_response(fault));
-        let faults = if has_errors { "resets, delays and errors" } else { "resets and delays" };
-        let ambiguous = Vec::from_iter(self.points.iter().filter(|point| point.ambiguous));
-        let line = match ambiguous.len() {
-            _ if known == 0 => return None,
-            0 if known == tried && self.untested.is_empty() => {
-                format!("the first round is complete, with all {known} {faults} of requests and responses")
-            }
-            0 => format!("the first round has tried {tried} of {known} {faults} of requests and responses"),
-            count => {
-                let of_round = |point: &&SweptPoint| {
-                    point.faults.iter().filter(|(fault, _)| Strike::is_of_first_round(fault)).map(|(_, it)| *it).max()
-                };
-                let sampled: u64 = ambiguous.iter().filter_map(of_round).sum();
-                let (seen, plural) =
-                    (ambiguous.iter().map(|it| it.seen).sum::<u64>(), if count == 1 { "" } else { "s" });
-                format!(
-                    "the first round has tried {tried} of {known} {faults} of requests and responses; Squall cannot tell apart the \
-                     requests at {count} point{plural}, and has tried {sampled} of their {seen} occurrences"
-                )
-            }
-        };
-        Some(FirstRound { line, tried, known })
+        [self.line()].into_iter().chain(first_round.map(|round| round.line)).chain(counts)
     }
 
     /// Says how many faults the sweep has tried, and where the others are.

@@ -18,7 +18,7 @@ use crate::parts::{FailedParts, PartId, Parts};
 use crate::promise;
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::stored::{Expect, StoredCase, marks};
-use crate::triage::{self, Acceptance, FailedRunKey, FailureKey, GroupKey, Similarity, SuspectedFaults, SweptFault};
+use crate::triage::{self, Acceptance, FailedRun, FailureKey, Similarity, SuspectedFaults, SweptFault};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
 const FILE_HINT: &str =
@@ -205,12 +205,15 @@ impl Failure {
         FailureKey::of(&self.finding, self.accepted.as_ref())
     }
 
-    pub(crate) fn group_key(&self) -> GroupKey {
-        GroupKey::of(&self.stored.case.scenario, &self.finding, &self.key(), self.digest)
+    /// Whether both [share a report](FailureKey::is_alike), or are the same run.
+    pub(crate) fn is_alike(&self, other: &Failure) -> bool {
+        let (own, key) = (self.key(), other.key());
+        self.stored.case.scenario == other.stored.case.scenario
+            && (own.is_alike(&key) || (self.digest == other.digest && own == key))
     }
 
-    pub(crate) fn run_key(&self) -> FailedRunKey {
-        FailedRunKey::new(self.key(), self.suspects())
+    pub(crate) fn failed_run(&self) -> FailedRun {
+        FailedRun::new(self.key(), self.suspects())
     }
 
     /// Tells how much it has in common with an earlier failure.
@@ -368,7 +371,7 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
     with_results.case.learned.extend(&outcome.learned);
     if let Some(parts) = scenario.search().parts().filter(|_| outcome.violation().is_some()) {
         let part = PartId::of_case(&with_results.case);
-        with_results.case.learned.is_test_unlisted = part.is_some_and(|part| parts.baseline(part).is_unlisted);
+        with_results.case.learned.is_part_unlisted = part.is_some_and(|part| parts.baseline(part).is_unlisted);
     }
     with_results.kept_message = stored.kept_message.and(outcome.violation()).and_then(triage::symptom_and_message);
     outcome.name_lines(&mut with_results.case.plan);

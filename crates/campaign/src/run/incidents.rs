@@ -19,7 +19,7 @@ impl Scenario {
 
     /// Whether a pattern or a stored case accepts an incident.
     pub(crate) fn knows_incident(&self, error: &ServerError, outcome: &Outcome) -> bool {
-        self.case_accepting(error.key, &error.aliases).is_some()
+        self.case_accepting(&error.key).is_some()
             || self.incident_rules().is_some_and(|rules| (rules.is_known)(error, outcome))
     }
 }
@@ -70,13 +70,13 @@ impl Runs<'_> {
         let usual = if until == Time::ZERO { BaselineErrors::default() } else { self.usual_errors(&case, until)? };
         // `due` also has the incidents that exits stand for.
         let Some(error) = due.iter().find(|error| usual.news(error) == Some(error)) else { return Ok(passed) };
-        case.learned.incident = Some(error.key);
+        case.learned.incident = Some(error.key.id);
         let (mut failed, mut until_incident) = self.run_watched(&case, RunOptions::default(), None, &|_| {})?;
         // The judges have seen only the whole run.
         until_incident.verdicts = errors.verdicts.clone();
         // The stored case gets what both runs have learned, so each further run of it ends at the incident by itself.
         failed.learned.extend(&outcome.learned);
-        failed.learned.incident = Some(error.key);
+        failed.learned.incident = Some(error.key.id);
         Ok((failed, until_incident))
     }
 }

@@ -260,6 +260,11 @@ impl<'a> Runs<'a> {
         show: Option<&mut ShowDisk<'_>>,
         edit: &dyn Fn(&mut RunContext),
     ) -> Result<(Outcome, RunErrors), RunError> {
+        // The engine has the better message for the case of another scenario.
+        if case.scenario == self.scenario.name() {
+            let misfit = |error| RunError::Case(CaseError::Misfit(format!("`mode`: {error}")));
+            self.scenario.search().check_mode(case).map_err(misfit)?;
+        }
         let RunOptions { fates, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));

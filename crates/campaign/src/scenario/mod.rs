@@ -26,7 +26,7 @@ pub use self::builder::{Builder, scenario};
 use self::command::OtherCommands;
 pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations};
 use crate::code_coverage::Measure;
-use crate::errors::IncidentRules;
+use crate::errors::{ErrorKey, IncidentRules};
 use crate::expected::Expected;
 use crate::memo::{Confirmations, Memo};
 use crate::real_inputs::RealInputs;
@@ -159,11 +159,13 @@ impl Scenario {
         })
     }
 
-    /// Returns the name of the stored case that accepts the incident with this key or one of its aliases.
-    pub(crate) fn case_accepting(&self, key: u64, aliases: &[u64]) -> Option<String> {
+    /// Returns the name of the stored case that accepts the incident with this key.
+    pub(crate) fn case_accepting(&self, key: &ErrorKey) -> Option<String> {
         let known = self.known_findings.read().expect("no holder panics");
-        let is_its_key = |it: u64| it == key || aliases.contains(&it);
-        known.iter().find(|it| it.incident().is_some_and(is_its_key)).map(|it| it.acceptance.name.clone())
+        known
+            .iter()
+            .find(|it| it.incident().is_some_and(|id| key.is_accepted_by(id)))
+            .map(|it| it.acceptance.name.clone())
     }
 
     /// Whether its stored cases and seeds [go on](Builder::keep_going) after a failure.

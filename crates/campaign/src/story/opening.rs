@@ -376,7 +376,7 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
     telling.sort_by_key(|error| error.incident);
     let mut chosen: Vec<&ServerError> = Vec::new();
     for error in facts.behind.into_iter().chain(first).chain(telling) {
-        if chosen.len() < ERRORS_MAX && chosen.iter().all(|other| other.key != error.key) {
+        if chosen.len() < ERRORS_MAX && chosen.iter().all(|other| other.key.id != error.key.id) {
             chosen.push(error);
         }
     }

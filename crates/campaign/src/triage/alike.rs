@@ -17,12 +17,15 @@ use super::{FailureKey, SuspectedFaults, Trigger, TriggerClass};
 /// random word. Each level has its own room, so a hundred triggers of one bug cannot displace the message of another.
 pub(crate) const FURTHER_MAX: usize = 16;
 
-/// The levels of [`FailedRunKey::path`].
+/// The most alike failures of a state machine that get a line and a case of their own. Further ones only count.
+pub(crate) const ALIKE_MAX: usize = 20;
+
+/// The levels of [`FailedRun::path`].
 const LEVELS: usize = 5;
 
 /// All that tells one failed run from another.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct FailedRunKey {
+pub(crate) struct FailedRun {
     pub(crate) key: FailureKey,
     /// Only the failure of a server has any.
     pub(super) suspects: SuspectedFaults,
@@ -31,16 +34,16 @@ pub(crate) struct FailedRunKey {
 /// The place of a failed run among earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum RunNovelty {
-    /// The run at this position has the same run key.
+    /// The run at this position has the same key and suspects.
     Same(usize),
     New,
     /// Its level is full, so it counts for the closest run, at this position.
     NoRoom(usize),
 }
 
-/// The runs with the same run key, by their cheapest one.
+/// The runs with the same key and suspects, by their cheapest one.
 pub(crate) struct DuplicateRuns {
-    pub(crate) run_key: FailedRunKey,
+    pub(crate) failed_run: FailedRun,
     pub(crate) hits: u64,
     /// The work of a replay.
     pub(crate) cost: u64,
@@ -56,17 +59,17 @@ pub(crate) struct AlikeFailures {
     pub(crate) hits: u64,
     /// None for a state machine, and for a failure that needs no fault.
     pub(crate) trigger: Option<Trigger>,
-    /// The [name](FailedRunKey::name) of its file.
+    /// The [name](FailedRun::name) of its file.
     pub(crate) name: Option<u64>,
-    /// The run keys of all its runs.
-    pub(crate) run_keys: Vec<FailedRunKey>,
+    /// All its runs.
+    pub(crate) failed_runs: Vec<FailedRun>,
 }
 
-impl FailedRunKey {
-    pub(crate) fn new(key: FailureKey, suspects: SuspectedFaults) -> FailedRunKey {
+impl FailedRun {
+    pub(crate) fn new(key: FailureKey, suspects: SuspectedFaults) -> FailedRun {
         // The key of an incident has its place, so a further trigger is no news.
         let has_triggers = key.symptom().is_some() && key.incident().is_none();
-        FailedRunKey { suspects: if has_triggers { suspects } else { SuspectedFaults::default() }, key }
+        FailedRun { suspects: if has_triggers { suspects } else { SuspectedFaults::default() }, key }
     }
 
     /// Returns the name of the finding that a server's failure begins, if it is the first one with its key. It does not depend on the seed.
@@ -75,7 +78,7 @@ impl FailedRunKey {
     }
 
     /// Returns the name for the file of a server's failure, or none if one that is `announced` can have the same bug.
-    pub(crate) fn name_after(&self, announced: &[FailedRunKey]) -> Option<u64> {
+    pub(crate) fn name_after(&self, announced: &[FailedRun]) -> Option<u64> {
         let mut alike = announced.iter().filter(|it| it.name() == self.name()).peekable();
         if alike.peek().is_none() {
             return self.name();
@@ -91,7 +94,7 @@ impl FailedRunKey {
 
     /// Whether another failure with the same signature and identity can belong to the finding of this one. A run with only a pause
     /// cannot belong to that of a restart.
-    pub(crate) fn may_explain(&self, other: &FailedRunKey) -> bool {
+    pub(crate) fn may_explain(&self, other: &FailedRun) -> bool {
         other.name().is_none() || (self.name() == other.name() && self.suspects.may_explain(&other.suspects))
     }
 
@@ -110,8 +113,8 @@ impl FailureKey {
 }
 
 /// Decides whether a campaign keeps a failed run beside those that it knows.
-pub(crate) fn admit(known: &[FailedRunKey], new: &FailedRunKey) -> RunNovelty {
-    if let Some(same) = known.iter().position(|run_key| run_key == new) {
+pub(crate) fn admit(known: &[FailedRun], new: &FailedRun) -> RunNovelty {
+    if let Some(same) = known.iter().position(|failed_run| failed_run == new) {
         return RunNovelty::Same(same);
     }
     let Some(path) = new.path() else { return RunNovelty::New };
@@ -128,18 +131,17 @@ pub(crate) fn admit(known: &[FailedRunKey], new: &FailedRunKey) -> RunNovelty {
 /// Returns the findings of members that are in the order of their first runs. Those of one symptom follow each other, the simplest first.
 pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<AlikeFailures> {
     let (mut findings, mut rest) = (Vec::new(), Vec::from_iter(0..members.len()));
-    while let Some(first) = rest.first().map(|first| &members[*first].run_key) {
-        let is_alike =
-            |other: &FailedRunKey| other.key == first.key && other.suspects.proven() == first.suspects.proven();
-        let alike = Vec::from_iter(rest.extract_if(.., |other| is_alike(&members[*other].run_key)));
+    while let Some(first) = rest.first().map(|first| &members[*first].failed_run) {
+        let is_alike = |other: &FailedRun| other.key == first.key && other.suspects.proven() == first.suspects.proven();
+        let alike = Vec::from_iter(rest.extract_if(.., |other| is_alike(&members[*other].failed_run)));
         match first.suspects.proven() {
             None if first.key.symptom().is_some() => findings.extend(by_classes(members, alike)),
             trigger => findings.push(joined(members, &alike, trigger, first.name())),
         }
     }
     findings.sort_by_key(|finding| {
-        let symptom = members[finding.best].run_key.key.symptom();
-        let first = symptom.and_then(|_| members.iter().position(|it| it.run_key.key.symptom() == symptom));
+        let symptom = members[finding.best].failed_run.key.symptom();
+        let first = symptom.and_then(|_| members.iter().position(|it| it.failed_run.key.symptom() == symptom));
         (first.unwrap_or(finding.best), members[finding.best].rank())
     });
     findings
@@ -147,8 +149,8 @@ pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<AlikeFailures> {
 
 /// Divides the seeds with one key.
 fn by_classes(members: &[DuplicateRuns], mut rest: Vec<usize>) -> Vec<AlikeFailures> {
-    let (first, key) = (rest[0], &members[rest[0]].run_key.key);
-    let classes = |member: usize| &members[member].run_key.suspects.classes;
+    let (first, key) = (rest[0], &members[rest[0]].failed_run.key);
+    let classes = |member: usize| &members[member].failed_run.suspects.classes;
     // A failure without a fault explains all others.
     if rest.iter().any(|member| classes(*member).is_empty()) {
         return vec![joined(members, &rest, None, key.name(None))];
@@ -167,22 +169,22 @@ fn by_classes(members: &[DuplicateRuns], mut rest: Vec<usize>) -> Vec<AlikeFailu
 /// Returns the class that explains most failures. One that has been enough on its own comes first.
 fn likeliest(members: &[&DuplicateRuns]) -> Option<TriggerClass> {
     let with =
-        |class: TriggerClass| members.iter().filter(move |member| member.run_key.suspects.classes.contains(&class));
-    let is_enough = |class| with(class).any(|member| member.run_key.suspects.classes.len() == 1);
+        |class: TriggerClass| members.iter().filter(move |member| member.failed_run.suspects.classes.contains(&class));
+    let is_enough = |class| with(class).any(|member| member.failed_run.suspects.classes.len() == 1);
     let hits = |class| with(class).map(|member| member.hits).sum::<u64>();
-    let all = members.iter().flat_map(|member| member.run_key.suspects.classes.iter().copied());
+    let all = members.iter().flat_map(|member| member.failed_run.suspects.classes.iter().copied());
     all.max_by_key(|class| (is_enough(*class), hits(*class), Reverse(*class)))
 }
 
 fn joined(members: &[DuplicateRuns], alike: &[usize], trigger: Option<Trigger>, name: Option<u64>) -> AlikeFailures {
     let best = alike.iter().copied().min_by_key(|member| members[*member].rank()).expect("a finding has a member");
-    let run_keys = alike.iter().map(|member| members[*member].run_key.clone()).collect();
-    AlikeFailures { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name, run_keys }
+    let failed_runs = alike.iter().map(|member| members[*member].failed_run.clone()).collect();
+    AlikeFailures { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name, failed_runs }
 }
 
 impl DuplicateRuns {
     /// A run with further classes of fault may have another trigger, so it is a worse example than a costly one.
     fn rank(&self) -> (usize, u64, u64) {
-        (self.run_key.suspects.classes.len(), self.cost, self.index)
+        (self.failed_run.suspects.classes.len(), self.cost, self.index)
     }
 }

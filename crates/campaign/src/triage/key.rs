@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize, Serializer};
-use sim::{Finding, ServiceError, content_hash};
+use sim::{Finding, STOPPED, ServiceError, content_hash, property_of};
 
 use super::Acceptance;
-use super::words::{concealed, hash_of_claim, is_same, normalized, shortened, stable};
+use super::words::{concealed, hash_of_claim, is_same, normalized, observation, shortened, stable};
 
 /// Whether a signature is that of an incident that fails its run, such as `sim::race`. Its identity is the kind of the incident.
 pub(super) fn is_failing_incident(signature: &str, identity: &str) -> bool {
@@ -86,6 +86,22 @@ impl FailureKey {
     /// Returns the hash of the symptom. Only the failure of a server has one.
     pub(crate) fn symptom(&self) -> Option<u64> {
         self.symptom.map(|symptom| content_hash(&(&self.signature, &self.identity, symptom)))
+    }
+
+    pub(crate) fn is_of_server(&self) -> bool {
+        self.symptom.is_some()
+    }
+
+    /// Whether two failures of one scenario share a report. Those of servers need one symptom, and those of state machines may differ in
+    /// their proofs. An exit is like no other, because its reason is in its output.
+    pub(crate) fn is_alike(&self, other: &FailureKey) -> bool {
+        if self.is_of_server() || other.is_of_server() {
+            return self.symptom() == other.symptom();
+        }
+        let observed = |key: &FailureKey| observation(property_of(&key.signature), &key.explanation);
+        (&self.signature, &self.identity) == (&other.signature, &other.identity)
+            && self.signature != STOPPED
+            && observed(self) == observed(other)
     }
 
     /// Returns the key of the incident that is the failure.

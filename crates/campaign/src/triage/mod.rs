@@ -7,11 +7,10 @@
 //! | module | holds |
 //! |---|---|
 //! | `alike` | the failures that share a case, and the limits on their number |
-//! | `group` | the failures that share a report |
 //! | `similar` | the stored cases of which one is enough |
 //! | `known` | the failures that an accepted case covers |
 //! | `compare` | how much two failures have in common |
-//! | `key` | the symptom and the message, which reports pass on to the next campaign |
+//! | `key` | the one key of a failure, which reports pass on to the next campaign |
 //! | `acceptance` | the reason why a failure does not count |
 //! | `trigger` | the faults that can have caused a failure |
 //! | `words` | the parts of a message that are the same in all seeds |
@@ -19,7 +18,6 @@
 mod acceptance;
 mod alike;
 mod compare;
-mod group;
 mod key;
 mod known;
 mod similar;
@@ -29,11 +27,12 @@ mod trigger;
 pub(crate) mod words;
 
 pub use self::acceptance::Acceptance;
-pub(crate) use self::alike::{AlikeFailures, DuplicateRuns, FURTHER_MAX, FailedRunKey, RunNovelty, admit, findings};
+pub(crate) use self::alike::{
+    ALIKE_MAX, AlikeFailures, DuplicateRuns, FURTHER_MAX, FailedRun, RunNovelty, admit, findings,
+};
 pub(crate) use self::compare::{Similarity, compare, may_replace, shows};
-pub(crate) use self::group::{ALIKE_MAX, GroupKey};
 pub(crate) use self::key::{FailureKey, symptom_and_message};
 pub(crate) use self::known::AcceptedCase;
-pub(crate) use self::similar::SimilarityKey;
+pub(crate) use self::similar::CaseShape;
 pub use self::trigger::SweptFault;
 pub(crate) use self::trigger::{SuspectedFaults, Trigger, TriggerClass};

@@ -6,7 +6,7 @@ use super::words::stable;
 
 /// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct SimilarityKey {
+pub(crate) struct CaseShape {
     scenario: String,
     signature: String,
     /// Separates failures of one signature, such as two different panics. Names and numbers are replaced.
@@ -16,7 +16,7 @@ pub(crate) struct SimilarityKey {
     nodes: usize,
     clients: usize,
     unbounded: bool,
-    items: Vec<ItemKey>,
+    items: Vec<ItemShape>,
     /// All possible fault kinds, including those of the network.
     kinds: Vec<FaultKind>,
     /// The seed of a case that was not shrunk. Such a case is similar to no other, because its relevant parts are
@@ -25,7 +25,7 @@ pub(crate) struct SimilarityKey {
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct ItemKey {
+struct ItemShape {
     kind: Option<FaultKind>,
     of_dependency: Option<sim::DependencyFault>,
     /// What it waits for, and whether it strikes within the step of that event.
@@ -34,7 +34,7 @@ struct ItemKey {
     role: Option<String>,
 }
 
-impl SimilarityKey {
+impl CaseShape {
     /// Describes a case with the signature and the identity of its failure, and the document of a known one.
     pub(crate) fn new(
         case: &Case,
@@ -42,10 +42,10 @@ impl SimilarityKey {
         identity: &Identity,
         finding: Option<&str>,
         is_shrunk: bool,
-    ) -> SimilarityKey {
-        let mut items: Vec<_> = case.plan.items.iter().map(ItemKey::of).collect();
+    ) -> CaseShape {
+        let mut items: Vec<_> = case.plan.items.iter().map(ItemShape::of).collect();
         items.sort();
-        SimilarityKey {
+        CaseShape {
             scenario: case.scenario.clone(),
             signature: signature.to_owned(),
             identity: stable(identity),
@@ -60,13 +60,13 @@ impl SimilarityKey {
     }
 
     /// Ignores the document of a known failure, and the recorded identity, which a case that a person has written may lack.
-    pub(crate) fn without_finding(self) -> SimilarityKey {
-        SimilarityKey { finding: None, identity: String::new(), ..self }
+    pub(crate) fn without_finding(self) -> CaseShape {
+        CaseShape { finding: None, identity: String::new(), ..self }
     }
 }
 
-impl ItemKey {
-    fn of(item: &Item) -> ItemKey {
+impl ItemShape {
+    fn of(item: &Item) -> ItemShape {
         let kind = item.kind();
         let trigger =
             item.when.trigger.clone().map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
@@ -75,6 +75,6 @@ impl ItemKey {
             Action::Run(name) | Action::Hold(name) | Action::FailCreation(name) => Some(name.clone()),
             _ => None,
         };
-        ItemKey { kind, of_dependency, trigger, command, role: item.role().map(str::to_owned) }
+        ItemShape { kind, of_dependency, trigger, command, role: item.role().map(str::to_owned) }
     }
 }

@@ -22,29 +22,29 @@ fn run(
     explanation: &str,
     classes: &[TriggerClass],
     point: Option<u64>,
-) -> FailedRunKey {
+) -> FailedRun {
     let suspects = SuspectedFaults { classes: classes.iter().copied().collect(), point };
-    FailedRunKey::new(FailureKey::of(&finding("s::check", own_error, error, explanation), None), suspects)
+    FailedRun::new(FailureKey::of(&finding("s::check", own_error, error, explanation), None), suspects)
 }
 
-fn seed(message: &str, classes: &[TriggerClass]) -> FailedRunKey {
+fn seed(message: &str, classes: &[TriggerClass]) -> FailedRun {
     run(None, None, &format!("the check printed {message:?}"), classes, None)
 }
 
-fn variant(message: &str, point: u64) -> FailedRunKey {
+fn variant(message: &str, point: u64) -> FailedRun {
     run(None, None, &format!("the check printed {message:?}"), &[TriggerClass::Network], Some(point))
 }
 
 /// Returns the number of symptoms, and the findings of these runs.
-fn triage(runs: impl IntoIterator<Item = FailedRunKey>) -> (usize, Vec<AlikeFailures>) {
+fn triage(runs: impl IntoIterator<Item = FailedRun>) -> (usize, Vec<AlikeFailures>) {
     let mut members: Vec<DuplicateRuns> = Vec::new();
-    for (index, run_key) in (0..).zip(runs) {
-        match admit(&Vec::from_iter(members.iter().map(|it| it.run_key.clone())), &run_key) {
-            RunNovelty::New => members.push(DuplicateRuns { run_key, hits: 1, cost: 1, index }),
+    for (index, failed_run) in (0..).zip(runs) {
+        match admit(&Vec::from_iter(members.iter().map(|it| it.failed_run.clone())), &failed_run) {
+            RunNovelty::New => members.push(DuplicateRuns { failed_run, hits: 1, cost: 1, index }),
             RunNovelty::Same(at) | RunNovelty::NoRoom(at) => members[at].hits += 1,
         }
     }
-    (BTreeSet::from_iter(members.iter().map(|it| it.run_key.key.symptom())).len(), findings(&members))
+    (BTreeSet::from_iter(members.iter().map(|it| it.failed_run.key.symptom())).len(), findings(&members))
 }
 
 #[test]
@@ -99,7 +99,7 @@ fn each_new_class_is_announced_under_the_name_of_its_final_finding() {
         let (findings, mut announced) = (triage(runs.clone()).1, Vec::new());
         for run in &runs {
             let Some(name) = run.name_after(&announced) else { continue };
-            assert!(findings.iter().any(|it| it.name == Some(name) && it.run_keys.contains(run)), "{runs:?}");
+            assert!(findings.iter().any(|it| it.name == Some(name) && it.failed_runs.contains(run)), "{runs:?}");
             announced.push(run.clone());
         }
         assert_eq!((announced.len(), findings.len()), (count, count), "{runs:?}");

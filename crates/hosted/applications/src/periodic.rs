@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use campaign::{ErrorLog, IncidentKind, JudgedRun, Reruns, RunRequest, Scenario, judged_by, without_faults};
 use fault_sweep::RequestTimings;
-use sim::sweep::demands_periodic_requests;
+use fault_sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
 use crate::Application;
@@ -58,7 +58,7 @@ impl PeriodicRequestJudge {
             "stopped its periodic {words}: it made none within {within:?} of the heal, although it goes on without the faults"
         );
         let error = self.application.incident(kind, key, node, violation.time, sentence);
-        if case.learned.incident == Some(error.key) {
+        if case.learned.incident == Some(error.key.id) {
             violation.signature = kind.signature(error.severity(&self.application.fail_on_incidents)).to_owned();
             violation.node = Some(node);
             violation.claim = sim::Claim::Incident { kind: kind.name(), sentence: error.sentence.clone() };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sim::sweep::{Occurrence, PointClass, Sequel, Tail};
+use sim::sweep::{Occurrence, PointClass};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
@@ -12,6 +12,7 @@ use super::quick::QUICK_BATCH;
 use super::suspicions::LEAK_SHARE;
 use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
+use crate::derivation::{Sequel, Tail};
 use campaign::boots;
 
 /// The variants that are planned at once. The first results correct the estimates soon, and later batches keep many jobs busy.
@@ -126,7 +127,7 @@ impl Sweep<'_> {
             offers.retain(|other, _| other.strike != payer.strike);
             offers.extend(self.offers(payer.strike..payer.strike + 1, &batch));
         }
-        batch.planned.sort_by_key(|it| (it.index, it.struck().map(|it| it.aim.at.time())));
+        batch.planned.sort_by_key(|it| (it.index, it.struck().map(|it| it.aim.at.time)));
         batch.planned
     }
 
@@ -250,9 +251,9 @@ impl Sweep<'_> {
 
     /// Estimates the work of reaching a place: a replay from the nearest snapshot, or the whole run so far.
     fn approach(&self, PointOccurrence { base, index, at, .. }: &PointOccurrence, batch: &VariantBatch) -> u64 {
-        let alone = if boots::is_recorded(*index, self.latest) { at.live_work() } else { self.boot_work + at.work() };
+        let alone = if boots::is_recorded(*index, self.latest) { at.live_work } else { self.boot_work + at.work };
         let others = batch.planned.iter().filter_map(Variant::struck).filter(|it| Arc::ptr_eq(&it.aim.base, base));
-        others.map(|other| other.aim.at.work().abs_diff(at.work())).fold(alone, u64::min)
+        others.map(|other| other.aim.at.work.abs_diff(at.work)).fold(alone, u64::min)
     }
 
     fn add_unlimited(&mut self, aim: TargetedFault, sequel: Sequel, batch: &mut VariantBatch) {

@@ -5,13 +5,15 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::sweep::{Occurrence, PointKind, Sequel, Tail, is_swept};
-use sim::{Action, Examination, Hex, Seed, Spec, Time};
+use sim::sweep::{Occurrence, PointKind, is_swept};
+use sim::{Action, Hex, Seed, Spec, Time};
 
 use super::order::{Sender, order};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 use super::{AMBIGUOUS_TRIES, Sweep, has_suite};
+use crate::derivation::{Sequel, Tail};
+use crate::mode::Examination;
 use campaign::StoredCase;
 
 /// The targeted fault of a stored case.
@@ -40,7 +42,7 @@ impl Focus {
             point: item.point().unwrap_or_default().to_owned(),
             is_brief: mode.is_brief,
             sequel: if is_repeated { Sequel::Repeat } else { Sequel::None },
-            seeks_leak: mode.examination == Some(Examination::Leak),
+            seeks_leak: Examination::of(case) == Some(Examination::Leak),
         })
     }
 }
@@ -84,10 +86,10 @@ impl Sweep<'_> {
             let points = self.points.get(&kind).into_iter().flat_map(BTreeMap::values);
             let all = points.flat_map(|point| point.spread.iter().chain(point.further.iter().map(|place| &place.at)));
             let of_suite = all.filter(|at| self.sender(at) == Sender::Test);
-            BTreeMap::<Time, bool>::from_iter(of_suite.map(|at| (at.time(), Some(at.object()) == route)))
+            BTreeMap::<Time, bool>::from_iter(of_suite.map(|at| (at.time, Some(at.object()) == route)))
         });
         move |at| {
-            let (before, after) = (requests.range(..=at.time()).next_back(), responses.range(at.time()..).next());
+            let (before, after) = (requests.range(..=at.time).next_back(), responses.range(at.time..).next());
             before.into_iter().chain(after).any(|(_, is_of_route)| *is_of_route)
         }
     }

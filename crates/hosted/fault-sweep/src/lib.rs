@@ -19,6 +19,8 @@
 //! | `quick` | the short round of `--quick` |
 //! | `focus` | the round that looks for the failure of one stored case |
 //! | `variant` | one run of the sweep, and what it tells |
+//! | `derivation` | the faults that are possible at each kind of point, and the case with one of them |
+//! | `mode` | what a stored case says about examinations and overlapped requests |
 //! | `tally` | the verdicts on routes, pairs of requests and tests, and their place in a report |
 //! | `timings` | the times of the requests of one run |
 //! | `settings` | the values of small knobs, each of which gets a first round |
@@ -27,8 +29,10 @@
 
 mod budget;
 mod choice;
+mod derivation;
 mod focus;
 mod keys;
+mod mode;
 mod order;
 mod overlaps;
 mod periodic;
@@ -46,12 +50,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use campaign::{IncidentKind, ServerError, SweptPoint, UntestedValues, boots};
-use sim::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
+use sim::sweep::{Occurrence, PointClass, PointKind, Sighting};
 use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix};
 
 use self::budget::{CostEstimate, WorkBudget};
+use self::derivation::{Base, Sequel, Strike};
+pub use self::derivation::{demands_periodic_requests, make_calm};
 pub(crate) use self::focus::Focus;
 use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
+pub use self::mode::{Examination, LoadRequest};
 use self::overlaps::Overlaps;
 use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
@@ -312,7 +319,7 @@ impl<'a> Sweep<'a> {
         if is_repetition {
             *self.repeating.entry(subject(key, at)).or_default() += 1;
         }
-        let work = survey.work.saturating_sub(at.work());
+        let work = survey.work.saturating_sub(at.work);
         if quote.is_due() {
             self.budget.settle(&aim.payer(), *quote, work, is_repetition);
         } else if aim.is_brief {
@@ -393,9 +400,8 @@ impl<'a> Sweep<'a> {
 
     /// Takes the failure and the incidents after a fault. Returns whether there are any, and all of them are known.
     fn take_outcome(&mut self, aim: &TargetedFault, failure: Option<u64>, incidents: &[(&ServerError, Time)]) -> bool {
-        let caused =
-            Vec::from_iter(incidents.iter().filter(|(_, time)| *time >= aim.at.time()).map(|(error, _)| *error));
-        let new = Vec::from_iter(caused.iter().filter(|error| self.outcomes.insert(error.key)));
+        let caused = Vec::from_iter(incidents.iter().filter(|(_, time)| *time >= aim.at.time).map(|(error, _)| *error));
+        let new = Vec::from_iter(caused.iter().filter(|error| self.outcomes.insert(error.key.id)));
         let is_new_failure = failure.is_some_and(|key| self.outcomes.insert(key));
         let is_repeatable = self.strikes[aim.strike].sequel(self.spec, Sequel::Repeat) == Sequel::Repeat;
         // A wrong result of a suite or an operation is as clear as it can be, and a repetition would take many passes.
@@ -436,7 +442,7 @@ impl<'a> Sweep<'a> {
             point.is_ambiguous |= at.kind() == PointKind::Answer && (is_merged || (at.is_opaque() && count > 1));
             if is_calm {
                 point.spread.extend(if spread.is_empty() && is_merged { vec![at.clone()] } else { spread });
-                point.spread.sort_by_key(Occurrence::time);
+                point.spread.sort_by_key(|at| at.time);
             }
             let Some(base) = &base else { continue };
             let admits = |it: &Strike| base.admits(self.spec, &at, it) && !(self.has_certificates && it.steps_back());

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use sim::content_hash;
 
 use super::variant::{Variant, VariantKind};
+use crate::mode::LoadRequest;
 use crate::tally::{OperationNews, PairToOverlap};
 
 /// The most pairs in a batch without faults.
@@ -55,7 +56,7 @@ impl Overlaps {
         let all = news.to_overlap.iter().filter(|pair| !self.is_quick || is_of_quick_round(pair));
         for pair in all.filter(|it| it.copy.is_some() || content_hash(&it.requests) % shards == shard) {
             let mut case = variant.case.clone();
-            case.mode.overlap = Some(Box::new(pair.requests.clone()));
+            LoadRequest::overlap(&pair.requests, &mut case);
             case.nodes.extend(pair.copy);
             let run = Variant { case, index: variant.index, seed: variant.seed, role: VariantKind::Overlap };
             let is_urgent = pair.is_urgent() || !self.has_faults;

@@ -41,17 +41,17 @@ impl Sweep<'_> {
                 match self.sender(&place.at) {
                     Sender::Application => all
                         .push(TargetedFault { is_brief: true, ..TargetedFault::new(position, key, place, &place.at) }),
-                    Sender::Test => requests.extend(point.spread.iter().chain([&place.at]).map(|at| at.time())),
+                    Sender::Test => requests.extend(point.spread.iter().chain([&place.at]).map(|at| at.time)),
                     Sender::Setup => {}
                 }
             }
         }
         // In the order of time, each variant resumes from the snapshots of the one before.
-        all.sort_by_key(|aim| aim.at.time());
+        all.sort_by_key(|aim| aim.at.time);
         let is_write =
             |aim: &TargetedFault| aim.at.purpose() == Purpose::Write || aim.at.kind() == PointKind::Transaction;
         self.lacks_writes = self.has_first_round() && !all.iter().any(is_write);
-        let request_of = |aim: &TargetedFault| requests.range(..=aim.at.time()).next_back().copied();
+        let request_of = |aim: &TargetedFault| requests.range(..=aim.at.time).next_back().copied();
         let mut struck = BTreeSet::<Option<Time>>::from_iter(all.iter().filter(|it| is_write(it)).map(request_of));
         all.retain(|aim| is_write(aim) || struck.insert(request_of(aim)));
         all.retain(|aim| content_hash(&aim.key) % self.shard.1 == self.shard.0);

@@ -8,9 +8,10 @@ use campaign::tally::Tally;
 use campaign::{StoredCase, SweptPoint, UntestedValues};
 use serde_json::{Map, Value};
 use sim::sweep::Sweeps;
-use sim::{Expansion, Seed, Spec};
+use sim::{Case, Expansion, Seed, Spec};
 
 use super::{Focus, RunObservations, Sweep, Variant, has_suite};
+use crate::mode::{self, Examination, LoadRequest};
 use crate::tally::{SweepTally, route_table};
 
 /// The search of a scenario with hosted programs.
@@ -53,6 +54,19 @@ impl Search for SweepSearch {
 
     fn fault_of(&self, spec: &Spec, stored: &StoredCase) -> Option<RepeatedFault> {
         Focus::of(spec, stored).map(|focus| RepeatedFault { action: focus.action, is_of_first_round: focus.is_brief })
+    }
+
+    fn check_mode(&self, case: &Case) -> serde_json::Result<()> {
+        mode::check(case)
+    }
+
+    fn tried_by_run(&self, case: &Case) -> Option<String> {
+        let [one, other] = LoadRequest::overlapped_in(case)?;
+        Some(format!("the overlaps of `{}` with `{}`", one.route, other.route))
+    }
+
+    fn depends_on_timing(&self, case: &Case) -> bool {
+        Examination::of(case).is_none()
     }
 
     fn tally(&self) -> Box<dyn Tally> {

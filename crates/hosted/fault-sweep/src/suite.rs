@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::sweep::{Occurrence, PointClass, PointKind, Purpose, REPETITIONS, Strike};
+use sim::sweep::{Occurrence, PointClass, PointKind, Purpose};
 use sim::{Seed, content_hash, mix};
 
 use super::choice::CandidateOccurrence;
@@ -11,6 +11,7 @@ use super::order::{Attempt, RankedFault, Sender, TRIES_MAX, order, spread};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
+use crate::derivation::{REPETITIONS, Strike};
 
 impl InjectionPoint {
     /// Only the first calm run has further occurrences.
@@ -43,7 +44,7 @@ impl Sweep<'_> {
         });
         // The servers idle for a minute after the pass.
         let places = self.points.values().flat_map(BTreeMap::values).flat_map(|point| &point.further);
-        let pass_work = places.filter(|it| it.at.concerns_a_client()).map(|it| it.at.work()).max();
+        let pass_work = places.filter(|it| it.at.concerns_a_client()).map(|it| it.at.work).max();
         SuiteSchedule::new([first_round, further], costly, pass_work.unwrap_or(0))
     }
 
@@ -96,7 +97,7 @@ impl Sweep<'_> {
         let others = others.filter(|at| **at != place.at && self.admits(strike, place, at)).take(count - 1);
         let ranked = |(at, attempt)| {
             let fault = TargetedFault { is_brief: true, ..TargetedFault::new(strike, key, place, at) };
-            RankedFault { sender: self.sender(at), attempt, time: at.time(), fault }
+            RankedFault { sender: self.sender(at), attempt, time: at.time, fault }
         };
         [(&place.at, first)].into_iter().chain(others.map(|at| (at, Attempt::Again))).map(ranked).collect()
     }
@@ -130,10 +131,10 @@ impl Sweep<'_> {
             }
         }
         // The services may go on talking after the pass, so only the responses to the suite tell its middle.
-        let mut times = Vec::from_iter(all.iter().filter(|(.., at)| at.concerns_a_client()).map(|(.., at)| at.time()));
+        let mut times = Vec::from_iter(all.iter().filter(|(.., at)| at.concerns_a_client()).map(|(.., at)| at.time));
         times.sort();
         let middle_ns = times.get(times.len() / 2).map_or(0, |time| time.as_nanos());
-        all.sort_by_key(|(.., at)| (at.is_setup(), at.time().as_nanos().abs_diff(middle_ns)));
+        all.sort_by_key(|(.., at)| (at.is_setup(), at.time.as_nanos().abs_diff(middle_ns)));
 
         let (strike, mut restarts) = (self.strikes.iter().position(|it| it.restarts_server()), BTreeMap::new());
         for (key, place, at) in all {
@@ -151,7 +152,7 @@ impl Sweep<'_> {
         let writes = self.places(strike).filter(|(.., it)| it.at.purpose() == Purpose::Write && is_of_service(&it.at));
         let ranked = |(key, _, place): CandidateOccurrence<'_>| {
             let (at, fault) = (&place.at, TargetedFault::new(strike, key, place, &place.at));
-            RankedFault { sender: self.sender(at), attempt: Attempt::Again, time: at.time(), fault }
+            RankedFault { sender: self.sender(at), attempt: Attempt::Again, time: at.time, fault }
         };
         order(writes.map(ranked).collect())
     }

@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::variant::{TargetedFault, Variant, VariantKind};
+use crate::mode::Examination;
 use crate::tally::{OperationNews, Route};
-use sim::Examination;
 
 /// Each request to a dependency asks for a search for leaks, and few have one. There is one such search for this many variants, and this
 /// many follow each generation of seeds.
@@ -31,7 +31,7 @@ impl Suspicions {
                 continue;
             }
             let (mut case, role) = (variant.case.clone(), VariantKind::Examination(Box::new(aim.clone())));
-            case.mode.examination = Some(*examination);
+            examination.add_to(&mut case);
             let run = Variant { case, index: variant.index, seed: variant.seed, role };
             match examination {
                 Examination::Operation => self.operations.push(run),

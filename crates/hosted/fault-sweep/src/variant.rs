@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use campaign::search::{Proposal, Survey};
 use sim::knobs::{PREEMPTION_PPM, SUITE_MS};
-use sim::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
+use sim::sweep::{Occurrence, PointLog, Sighting};
 use sim::{CHOICE_PREFIX, Case, Expansion, Hex, Outcome, PlanStyle, RequestId, Seed, Spec, Time, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
 use super::settings;
+use crate::derivation::{Base, make_calm};
 use crate::tally::{OperationNews, RunVerdicts};
 use crate::timings::RequestTimings;
 use campaign::without_faults;
@@ -80,7 +81,7 @@ pub(super) struct PlannedInjection {
     pub(super) aim: TargetedFault,
     /// The position of its plan item.
     pub(super) item: usize,
-    /// The case and this position with a [whole tail](sim::sweep::Tail::Whole), if that differs.
+    /// The case and this position with a [whole tail](crate::derivation::Tail::Whole), if that differs.
     pub(super) whole: Option<(Case, usize)>,
 }
 
@@ -197,7 +198,7 @@ impl Variant {
         match &self.role {
             VariantKind::Calm(_) => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
             VariantKind::Strike(strike) => {
-                PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1))
+                PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time.as_nanos() + 1))
             }
             VariantKind::Wait(..) | VariantKind::Examination(_) | VariantKind::Overlap => {
                 PointLog::new(self.seed, Time::MAX)

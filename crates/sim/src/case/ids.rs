@@ -36,9 +36,9 @@ pub(super) const RESETS: RangeInclusive<u32> = 11_821..=11_830;
 /// Holds of background work.
 pub(super) const HOLDS: RangeInclusive<u32> = 11_831..=11_840;
 /// The faults that a sweep adds to a seed. Their number limits how often a variant is swept in turn.
-pub(super) const SWEPT: RangeInclusive<u32> = 11_841..=11_844;
+pub const SWEPT: RangeInclusive<u32> = 11_841..=11_844;
 /// The repetitions of such a fault, or the commands and the restart after it.
-pub(super) const SEQUELS: RangeInclusive<u32> = 11_845..=11_960;
+pub const SEQUELS: RangeInclusive<u32> = 11_845..=11_960;
 // The ids up to 12,000 are free too.
 pub(super) const UPGRADES: RangeInclusive<u32> = 12_001..=16_000;
 pub(super) const ROLLBACKS: RangeInclusive<u32> = 16_001..=20_000;

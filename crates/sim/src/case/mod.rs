@@ -2,7 +2,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `variant` | the case of an earlier run with one more fault, at a point |
+//! | `sweep` | what a scenario allows a sweep to do, and which parts of a case come from one |
 //! | `swarm` | the expansion of a seed |
 //! | `fit` | whether a case fits its scenario |
 //! | `spec`, `style`, `boot_seed` | what a scenario says about its seeds |
@@ -30,6 +30,6 @@ pub(crate) mod spec;
 pub(crate) mod stream;
 pub(crate) mod style;
 pub(crate) mod swarm;
+pub(crate) mod sweep;
 pub(crate) mod template;
 pub(crate) mod upgrades;
-pub(crate) mod variant;

@@ -85,7 +85,7 @@ impl Site {
     }
 
     /// Returns the item that runs a command here. `choose` selects among processes.
-    pub(super) fn item(&self, command: &str, time: Time, choose: impl FnOnce(&[NodeId]) -> NodeId) -> Item {
+    pub fn item(&self, command: &str, time: Time, choose: impl FnOnce(&[NodeId]) -> NodeId) -> Item {
         let target = match self {
             Site::OneOf(ids) | Site::Test(TestCommand { nodes: ids, .. }) => Target::Node(choose(ids)),
             Site::Role(role) => Target::Role(role.clone()),
@@ -119,7 +119,8 @@ impl Operator {
         self.test_named(item.action.command()?)
     }
 
-    pub(super) fn test_named(&self, command: &str) -> Option<(usize, &TestCommand)> {
+    /// Returns the test command with this name, and its position.
+    pub fn test_named(&self, command: &str) -> Option<(usize, &TestCommand)> {
         let position = self.position_of(command)?;
         Some((position, self.commands[position].1.test()?))
     }

@@ -155,19 +155,24 @@ pub struct Sighting {
 /// One occurrence of a point in a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Occurrence {
-    pub(crate) passage: Passage,
-    pub(crate) subject: NodeId,
+    /// What the process does there.
+    pub passage: Passage,
+    /// That process.
+    pub subject: NodeId,
     /// It counts from the origin of the plan.
-    pub(crate) time: Time,
+    pub time: Time,
     /// The occurrence is the `nth` one of its key from this time on.
-    pub(crate) from: Time,
-    pub(crate) nth: u32,
+    pub from: Time,
+    /// It counts from 1.
+    pub nth: u32,
     /// The faults that the survival budget would allow there, for the subject and for its peer.
-    pub(crate) allowed: [FaultKinds; 2],
+    pub allowed: [FaultKinds; 2],
     /// The grace periods of both.
-    pub(crate) grace_ns: [u64; 2],
-    pub(crate) work: u64,
-    pub(crate) live_work: u64,
+    pub grace_ns: [u64; 2],
+    /// The work of the run so far.
+    pub work: u64,
+    /// The part of that work that the present processes have done. A variant replays no others.
+    pub live_work: u64,
 }
 
 impl PointKind {
@@ -312,20 +317,5 @@ impl Occurrence {
     /// Whether a client sends or receives its message.
     pub fn concerns_a_client(&self) -> bool {
         self.subject.is_client() || self.passage.peer.is_some_and(NodeId::is_client)
-    }
-
-    /// Its time in the plan.
-    pub fn time(&self) -> Time {
-        self.time
-    }
-
-    /// The [work](crate::sweep::add_work) of the run before it.
-    pub fn work(&self) -> u64 {
-        self.work
-    }
-
-    /// The part of that work that the present processes have done. A variant replays no others.
-    pub fn live_work(&self) -> u64 {
-        self.live_work
     }
 }

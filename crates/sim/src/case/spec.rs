@@ -169,11 +169,12 @@ impl Spec {
     }
 
     /// Whether this kind is neither excluded nor disabled.
-    pub(crate) fn allows(&self, kind: FaultKind, expansion: &Expansion) -> bool {
+    pub fn allows(&self, kind: FaultKind, expansion: &Expansion) -> bool {
         self.faults.class(kind) != FaultClass::Excluded && !expansion.without.contains(&kind)
     }
 
-    pub(super) fn knob(&self, name: &str) -> Option<&Knob> {
+    /// Returns the knob with this name.
+    pub fn knob(&self, name: &str) -> Option<&Knob> {
         self.knobs.iter().find(|knob| knob.name == name)
     }
 }

@@ -28,7 +28,7 @@ pub use self::payload::{Channel, Fact, NoFact, Payload, Protocol, SegmentKind};
 pub use self::plain::{Plain, PlainProtocol};
 pub(crate) use self::sample::{Chance, exponential};
 pub use self::sample::{PPM, below};
-pub use self::signature::{is_of_engine, property_of};
+pub use self::signature::{STOPPED, is_of_engine, property_of};
 pub use self::status::{Epoch, Status};
 pub use self::time::Time;
 pub use self::time::{Span, nanos};

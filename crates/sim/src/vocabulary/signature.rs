@@ -1,5 +1,8 @@
 //! The parts of a signature, such as `raft::election_safety`.
 
+/// The signature of a process that has ended by itself, without an excuse.
+pub const STOPPED: &str = "sim::stopped";
+
 /// Returns the name of the property: all that follows the last `::`.
 pub fn property_of(signature: &str) -> &str {
     signature.rsplit_once("::").map_or(signature, |(_, property)| property)

@@ -28,10 +28,11 @@ use crate::pipeline::{
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
-use crate::report::swept::{ClassTotal, FirstRound, Swept};
+use crate::report::swept::{ClassTotal, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::Failure;
 use crate::secrets::masked_json;
+use crate::tally::FirstRound;
 use crate::triage::words::stable;
 
 #[derive(Serialize)]
@@ -152,14 +153,9 @@ struct SweepDocument<'a> {
 }
 
 impl SweepDocument<'_> {
-    fn of(swept: &Swept) -> SweepDocument<'_> {
+    fn of(swept: &Swept, first_round: Option<FirstRound>) -> SweepDocument<'_> {
         let classes = swept.classes().into_iter().map(|(class, total)| (class.to_string(), total));
-        SweepDocument {
-            line: swept.line(),
-            classes: Object(classes.collect()),
-            first_round: swept.first_round(),
-            swept,
-        }
+        SweepDocument { line: swept.line(), classes: Object(classes.collect()), first_round, swept }
     }
 }
 
@@ -458,7 +454,7 @@ impl Fuzzed<'_> {
 
     fn incident<'a>(&self, scenario: &str, incident: &'a Incident) -> IncidentDocument<'a> {
         let Incident { kind, seen, case, replay } = incident;
-        let key = format!("{:08x}", seen.error.key);
+        let key = format!("{:08x}", seen.error.key.id);
         IncidentDocument {
             kind: *kind,
             message: incident.to_string(),
@@ -590,7 +586,7 @@ fn scenario<'a>(
         median_seed: report.median_seed(),
         extent,
         accepted: Vec::new(),
-        sweep: report.swept.as_ref().map(SweepDocument::of),
+        sweep: report.swept.as_ref().map(|swept| SweepDocument::of(swept, report.first_round())),
         notes: result.notes(),
         counts: Object::of(counts.collect()),
         choices: BTreeMap::from_iter(report.choices()),

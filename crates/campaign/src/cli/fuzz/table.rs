@@ -39,7 +39,11 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
     }
     for ScenarioResult { report, warnings, .. } in results {
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
-        report.swept.iter().flat_map(Swept::lines).try_for_each(|line| writeln!(out, "{}: {line}", report.scenario))?;
+        report
+            .swept
+            .iter()
+            .flat_map(|swept| swept.lines(report.first_round()))
+            .try_for_each(|line| writeln!(out, "{}: {line}", report.scenario))?;
         report.dense.line().iter().try_for_each(|dense| writeln!(out, "{}: {dense}", report.scenario))?;
         let has_no_table = |warning: &&Warning| match warning.check {
             HealthCheck::AllOperationsFailed => report.unanswered_so_far().is_some(),

@@ -29,7 +29,7 @@ const FIELDS: &[(&str, &str, &str, Convert)] = &[
     ("sim.periodic_request", "mode", "awaited_request", |it| {
         Some(json!({"node": format!("n{}", it >> 32), "hash": it as u32}))
     }),
-    ("sim.learned.test", "learned", "test_hash", number),
+    ("sim.learned.part", "learned", "test_hash", number),
     // Bit 32 has marked the rules by which the incident was found.
     ("sim.learned.incident", "learned", "incident_key", |it| number((it as u32).into())),
 ];

@@ -168,7 +168,8 @@ impl<'a> Searcher<'a> {
     fn run(mut self, mut record: Record, campaign: Option<&Report>) -> Verdict {
         let PassedCase { runs, stored, outcome, .. } = self.case;
         let Plan { variations, new_runs } = Plan::of(runs.scenario, stored, outcome.events);
-        self.tried = Tried::after(record.variations, stored);
+        let by_run = runs.scenario.search().tried_by_run(&stored.case);
+        self.tried = Tried { by_run, variations: record.variations, ..Tried::default() };
         let verdict = self.run_variations(variations).or_else(|| {
             let new_runs = new_runs.filter(|_| !self.tried.is_cut_short)?;
             self.tried.is_done_by_campaign = campaign.is_some_and(|report| new_runs.are_done_by(report));

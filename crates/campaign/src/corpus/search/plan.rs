@@ -54,13 +54,12 @@ impl Plan {
         let count = if spec.has_executables { SEEDS_OF_EXECUTABLES } else { DEFAULT_SEEDS };
         let seeds = NewRuns::Seeds { kinds: case.fault_kinds(), count, events: effort.events, sweeps };
         match search.fault_of(spec, stored) {
-            // The run of the case has already tried each way to overlap its two requests.
-            _ if case.mode.overlap.is_some() => Plan { variations: 0, new_runs: None },
+            _ if search.tried_by_run(case).is_some() => Plan { variations: 0, new_runs: None },
             // Each variation disturbs the part anew, as a fresh seed would.
             _ if PartId::of_case(case).is_some() => Plan { variations, new_runs: None },
             // The timing does not matter to a single fault at a request. Only its place does.
             Some(fault) => Plan { variations: 0, new_runs: Some(NewRuns::Targeted(fault, stored.clone().into())) },
-            None if case.mode.examination.is_some() => Plan { variations: 0, new_runs: Some(seeds) },
+            None if !search.depends_on_timing(case) => Plan { variations: 0, new_runs: Some(seeds) },
             None => Plan { variations, new_runs: Some(seeds) },
         }
     }

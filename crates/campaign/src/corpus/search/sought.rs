@@ -90,7 +90,7 @@ impl<'a> SoughtFailure<'a> {
 
     /// Whether the case of this incident may show the failure.
     pub(super) fn may_be_incident(&self, error: &ServerError) -> bool {
-        self.stored.case.learned.incident == Some(error.key)
+        self.stored.case.learned.incident == Some(error.key.id)
             || error.incident.is_some_and(|kind| signature(self.stored) == Some(kind.signature(Severity::Listed)))
     }
 

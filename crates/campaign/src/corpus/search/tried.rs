@@ -3,13 +3,12 @@
 use std::fmt;
 
 use crate::quantity::{counted, in_words};
-use crate::stored::StoredCase;
 
 /// The runs of a search.
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Tried {
-    /// The routes of two requests that the case itself has overlapped in each way.
-    pub(super) overlapped: Option<[String; 2]>,
+    /// What the run of the case has [tried by itself](crate::search::Search::tried_by_run).
+    pub(super) by_run: Option<String>,
     /// It includes the variations of earlier commands.
     pub(super) variations: u64,
     /// The number of new runs, and the words for their faults.
@@ -22,19 +21,11 @@ pub(crate) struct Tried {
     pub(super) is_cut_short: bool,
 }
 
-impl Tried {
-    /// Begins the search for a case that has had this many variations.
-    pub(super) fn after(variations: u64, stored: &StoredCase) -> Tried {
-        let overlapped = stored.case.mode.overlap.as_ref().map(|pair| pair.each_ref().map(|it| it.route.clone()));
-        Tried { overlapped, variations, ..Tried::default() }
-    }
-}
-
 /// One sentence, such as `its failure did not appear in 500 variations of the case`.
 impl fmt::Display for Tried {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let parts = [
-            self.overlapped.as_ref().map(|[one, other]| format!("the overlaps of `{one}` with `{other}`")),
+            self.by_run.clone(),
             (self.variations > 0).then(|| counted(self.variations, "variation") + " of the case"),
             self.new_runs.as_ref().map(|(runs, faults)| format!("{} with {faults}", counted(*runs, "new run"))),
             self.is_done_by_campaign.then(|| "the runs of this campaign".to_owned()),

@@ -6,6 +6,8 @@ use campaign::StoredCase;
 use campaign::parts::PartId;
 use sim::{Case, End};
 
+use super::mode::TestMode;
+
 /// The signature of a test that has failed.
 pub(super) const TEST_FAILED: &str = "sim::test_failed";
 
@@ -46,7 +48,7 @@ impl CalmTests {
 
     /// Whether the command certainly does not run the test of a case.
     pub(super) fn lacks_test_of(&self, case: &Case) -> bool {
-        PartId::of_case(case).is_some_and(|id| self.omits(id)) && !case.learned.is_test_unlisted
+        PartId::of_case(case).is_some_and(|id| self.omits(id)) && !case.learned.is_part_unlisted
     }
 
     /// Whether the runner names all tests that pass, and this one is not among them.
@@ -62,7 +64,8 @@ impl CalmTests {
         end: &End,
     ) -> Option<&'static str> {
         let has_names = self.names_all && PartId::of_case(case) != Some(PartId::WHOLE);
-        let mut needed = case.mode.tests.iter().flatten().filter(|_| shrunk.is_some() && self.names_all);
+        let tests = TestMode::of(case).tests;
+        let mut needed = tests.iter().flatten().filter(|_| shrunk.is_some() && self.names_all);
         let lacks_needed =
             needed.any(|name| !self.runs_test(name) && Some(PartId::of_name(name)) != PartId::of_case(case));
         match command_hash.filter(|_| command.is_none() && !has_names) {

@@ -14,6 +14,7 @@ use super::command::TestRunner;
 use super::context::TestContext;
 use super::explanation::{self, quoted};
 use super::failures::{TestFailure, calm_failures};
+use super::mode::TestMode;
 use super::record::{Ending, TestRecord};
 use super::schedule::Schedule;
 use super::search::FlakySearch;
@@ -79,8 +80,8 @@ impl Calm {
         let mut set_aside = Vec::<CalmFailure>::new();
         loop {
             let names = Arc::<[String]>::from_iter(set_aside.iter().map(|it| it.name.clone()));
-            case.mode.tests =
-                suspects.names().map(|all| all.iter().filter(|it| !names.contains(it)).cloned().collect());
+            let selected = suspects.names().map(|all| all.iter().filter(|it| !names.contains(it)).cloned().collect());
+            TestMode::edit(&mut case, |mode| mode.tests = selected);
             let tests = TestContext::new(Schedule::of(&case, None, Arc::clone(&names)));
             scenario = scenario.with_context(|context| tests.add_to(context));
             let progress = || {

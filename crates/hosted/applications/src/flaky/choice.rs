@@ -2,6 +2,8 @@
 
 use sim::{Case, Hex, Seed, mix};
 
+use super::mode::TestMode;
+
 /// The upper half of a seed that runs the suite backwards. That swaps each pair of tests, so one such run finds most dependencies.
 const BACKWARDS: u64 = u32::MAX as u64;
 
@@ -39,7 +41,11 @@ impl TestChoice {
 
     /// Lists the tests of a fresh case. The whole suite gets about a third of the time.
     pub(super) fn adjust(&self, case: &mut Case) {
-        let (seed, mode) = (case.seed.0, &mut case.mode);
+        let seed = case.seed.0;
+        TestMode::edit(case, |mode| self.choose(seed, mode));
+    }
+
+    fn choose(&self, seed: u64, mode: &mut TestMode) {
         let seeds_per_whole =
             if self.active_per_all >= 2 { (2 * self.active_per_all).min(SEEDS_PER_WHOLE_MAX) } else { 1 };
         let one_in = |seeds: u64| mix(seed, 0).is_multiple_of(seeds);
@@ -81,7 +87,7 @@ mod tests {
     fn tests_of(choice: &TestChoice, index: u64) -> Option<Vec<String>> {
         let mut case = Spec::new("tests").expand(choice.seed(index, Hex(mix(7, index))), &Expansion::default());
         choice.adjust(&mut case);
-        case.mode.tests
+        TestMode::of(&case).tests
     }
 
     #[test]

@@ -6,11 +6,11 @@
 //! 4. Each remaining delay gets as short as it can be, which tells the reader the timeout or the sleep that it outlasts.
 
 use campaign::parts::{self, PartId, SmallCase};
-use sim::Annex;
 use sim::knobs::MAX_STALL_NS;
-use sim::{Case, DelayAmount};
+use sim::{Annex, Case};
 
 use super::fewest_tests::{self, Delays};
+use super::mode::{DelayAmount, TestMode};
 use super::trail::{ListedDelay, TestTrail, variation};
 
 /// The search for the time of a delay ends within this fraction of it.
@@ -34,11 +34,14 @@ pub(super) fn shrink(case: &Case, test: PartId, trail: &Annex, run: &mut parts::
             Delays::Listed(delays) => with_delays(&original, delays),
             Delays::Varied(number) => variation(with_delays(&original, &[]), number),
         };
-        case.mode.tests = Some(tests.to_vec());
+        TestMode::edit(&mut case, |mode| mode.tests = Some(tests.to_vec()));
         delays_after(&case)
     });
     match with_few_tests {
-        Some((tests, own)) => (original.mode.tests, delays) = (Some(tests), own),
+        Some((tests, own)) => {
+            TestMode::edit(&mut original, |mode| mode.tests = Some(tests));
+            delays = own;
+        }
         // This holds also if the time is over: the test has passed alone once, and its report would take several runs of the whole suite.
         None if trail.has_failure_before(failed) => return None,
         None => {}
@@ -54,7 +57,8 @@ fn trail_in(annex: &Annex) -> &TestTrail {
 
 fn with_delays(case: &Case, delays: &[ListedDelay]) -> Case {
     let mut case = case.clone();
-    (case.mode.delays, case.mode.delay_variation) = (Some(delays.iter().map(|it| it.delay.clone()).collect()), 0);
+    let delays = delays.iter().map(|it| it.delay.clone()).collect();
+    TestMode::edit(&mut case, |mode| (mode.delays, mode.delay_variation) = (Some(delays), 0));
     case
 }
 
@@ -154,7 +158,10 @@ mod tests {
 
     fn wait(place_hash: u32, time_ns: u64, period: usize) -> ListedDelay {
         let amount = DelayAmount::TimeNs(time_ns);
-        ListedDelay { delay: sim::Delay { kind: "wait".into(), amount, test_hash: 0, place_hash }, period }
+        ListedDelay {
+            delay: crate::flaky::mode::Delay { kind: "wait".into(), amount, test_hash: 0, place_hash },
+            period,
+        }
     }
 
     #[test]

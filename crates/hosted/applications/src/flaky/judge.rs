@@ -13,6 +13,7 @@ use super::command::TestRunner;
 use super::context::TestContext;
 use super::explanation::Explanation;
 use super::failures::{TestFailure, early_exit, failures};
+use super::mode::TestMode;
 use super::record::{Ending, TestRecord};
 use super::schedule::Schedule;
 use super::summary::count_tests;
@@ -58,7 +59,7 @@ impl FlakyJudge {
         let mut all = failures(record, &calm, outcome.time);
         if record.may_be_refusal()
             && all.last().is_some_and(|it| it.ending.is_some())
-            && self.without_delays(case.mode.tests.clone(), reruns)?.ending == record.ending
+            && self.without_delays(TestMode::of(case).tests, reruns)?.ending == record.ending
         {
             all.pop();
         }
@@ -118,7 +119,7 @@ impl FlakyJudge {
         let compare = |usual: &TestRecord| early_exit(record, usual, PartId::of_case(case), end);
         // For a selection, `calm` is only an estimate: a runner may be unable to select a test, or the test may be gone.
         let is_complete = || self.calm.record.names_passes && calm.unended_in(record).next().is_none();
-        failures.extend(match &case.mode.tests {
+        failures.extend(match &TestMode::of(case).tests {
             Some(tests) if !is_complete() => compare(&*self.without_delays(Some(tests.clone()), reruns)?),
             Some(_) => compare(record),
             None => compare(calm),
@@ -135,9 +136,10 @@ impl FlakyJudge {
         reruns: &Reruns<'_>,
     ) -> Result<(), CaseError> {
         let is_new = |it: &TestFailure| !self.calm.tests.has_failure(it.id, it.signature());
-        let is_part = case.mode.tests.is_some() && self.calm.record.obedience == Obedience::Listener;
+        let tests = TestMode::of(case).tests;
+        let is_part = tests.is_some() && self.calm.record.obedience == Obedience::Listener;
         if is_part && failures.iter().any(is_new) {
-            let part = self.without_delays(case.mode.tests.clone(), reruns)?;
+            let part = self.without_delays(tests, reruns)?;
             failures.retain(|it| !(is_new(it) && it.is_in(&part)));
         }
         Ok(())
@@ -146,7 +148,7 @@ impl FlakyJudge {
     /// Returns what the tests of a case do without delays.
     fn calm_of(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<TestRecord>, CaseError> {
         let record = &self.calm.record;
-        match &case.mode.tests {
+        match &TestMode::of(case).tests {
             Some(tests) => Ok(Arc::new(record.only(tests))),
             // A stored case may need the tests that this campaign leaves out.
             None if record.is_partial && self.runner.can_select(record) => self.without_delays(None, reruns),
@@ -157,7 +159,7 @@ impl FlakyJudge {
     /// Runs some tests, or all of them.
     fn without_delays(&self, tests: Option<Vec<String>>, reruns: &Reruns<'_>) -> Result<Arc<TestRecord>, CaseError> {
         let mut case = self.calm_case.clone();
-        case.mode.tests = tests;
+        TestMode::edit(&mut case, |mode| mode.tests = tests);
         self.calm_runs.get_or_find(&case, reruns, || {
             rerun(&case, Schedule::of(&case, None, Arc::clone(&self.calm.set_aside)), reruns).map(Arc::new)
         })

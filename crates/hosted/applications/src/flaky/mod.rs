@@ -8,7 +8,8 @@
 //! | `command` | the command, with what it gets from the shell |
 //! | `supervisor` | starts the command and each period, and notices a hang |
 //! | `context` | what the judge gives to the supervisor |
-//! | `schedule` | the delays of each period, from a seed or from the knobs of a case |
+//! | `schedule` | the delays of each period, from a seed or from the mode of a case |
+//! | `mode` | the tests and the delays that a case lists |
 //! | `record` | what a run has done |
 //! | `failures` | the failures that this proves |
 //! | `missing` | the tests that a successful command has left without a result |
@@ -34,6 +35,7 @@ mod fewest_delays;
 mod fewest_tests;
 mod judge;
 mod missing;
+mod mode;
 mod order;
 mod places;
 mod record;

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use campaign::parts::PartId;
 use os::delay::{Delay, DelayKind, DelayPlan, DelaySource, Moment};
 use sim::knobs::{MAX_STALL_NS, RARE_DELAYS};
-use sim::{Case, DelayAmount, content_hash, mix};
+use sim::{Case, content_hash, mix};
 
+use super::mode::{self, DelayAmount, TestMode};
 use super::record::TestRecord;
 use super::trail::ListedDelay;
 use crate::runners::selection::Selection;
@@ -54,18 +55,19 @@ pub(super) struct Schedule {
 impl Schedule {
     pub(super) fn of(case: &Case, calm: Option<Arc<TestRecord>>, set_aside: Arc<[String]>) -> Schedule {
         let knob = |name| case.knobs.get(name).copied().unwrap_or(0);
+        let mode = TestMode::of(case);
         let mut listed = BTreeMap::<u64, Vec<Delay>>::new();
-        for (period, delay) in case.mode.delays.iter().flatten().filter_map(read) {
+        for (period, delay) in mode.delays.iter().flatten().filter_map(read) {
             listed.entry(period).or_default().push(delay);
         }
         Schedule {
             listing: if calm.is_some() {
-                case.mode.delays.as_ref().map_or(0, |_| case.mode.delay_variation.saturating_add(1))
+                mode.delays.as_ref().map_or(0, |_| mode.delay_variation.saturating_add(1))
             } else {
                 1
             },
             calm,
-            tests: case.mode.tests.clone(),
+            tests: mode.tests,
             set_aside,
             test: PartId::of_case(case),
             boot_seed: case.boot_seed().unwrap_or(case.seed).0,
@@ -120,7 +122,7 @@ impl Schedule {
     pub(super) fn list(&self, period: usize, Delay { kind, key, value }: Delay) -> ListedDelay {
         let (_, word) = DelayKind::NAMES.into_iter().find(|(own, _)| *own == kind).expect("each kind has a name");
         let amount = if kind.has_time() { DelayAmount::TimeNs(value) } else { DelayAmount::Seed(value) };
-        let delay = sim::Delay { kind: word.to_owned(), amount, test_hash: self.id_of(period), place_hash: key };
+        let delay = mode::Delay { kind: word.to_owned(), amount, test_hash: self.id_of(period), place_hash: key };
         ListedDelay { delay, period }
     }
 
@@ -131,7 +133,7 @@ impl Schedule {
 }
 
 /// Returns the id of the period, and the delay. A time in an edited case must not overflow the clock.
-fn read(listed: &sim::Delay) -> Option<(u64, Delay)> {
+fn read(listed: &mode::Delay) -> Option<(u64, Delay)> {
     const TIME_MAX_NS: u64 = 3_600_000_000_000;
     let value = listed.amount.value();
     let (kind, _) = DelayKind::NAMES.into_iter().find(|(_, own)| *own == listed.kind)?;

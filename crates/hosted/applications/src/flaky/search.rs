@@ -6,11 +6,12 @@ use campaign::StoredCase;
 use campaign::parts::{Baseline, PartId, Parts, SmallCase, Trial};
 use campaign::search::Search;
 use campaign::tally::Tally;
-use sim::{Annex, Case, Delay, DelayAmount, End, Seed};
+use sim::{Annex, Case, End, Seed};
 
 use super::baseline::CalmTests;
 use super::choice::TestChoice;
 use super::fewest_delays;
+use super::mode::{Delay, DelayAmount, TestMode};
 use super::summary::FlakyTally;
 use super::trail::variation;
 
@@ -26,6 +27,10 @@ impl Search for FlakySearch {
 
     fn adjust(&self, case: &mut Case) {
         self.choice.adjust(case);
+    }
+
+    fn check_mode(&self, case: &Case) -> serde_json::Result<()> {
+        TestMode::read(case).map(drop)
     }
 
     fn tally(&self) -> Box<dyn Tally> {
@@ -58,7 +63,7 @@ impl Parts for FlakySearch {
             DelayAmount::TimeNs(time_ns) => time_ns,
             DelayAmount::Seed(_) => 0,
         };
-        match &case.mode.delays {
+        match &TestMode::of(case).delays {
             Some(delays) => delays.iter().map(time_ns).fold(0, u64::saturating_add),
             None => failed.map_or(0, |_| u64::MAX),
         }

@@ -1,7 +1,9 @@
 //! The tests that CI already suspects. A campaign runs only these, if there are any.
 
-use super::choice::TestChoice;
+use sim::Case;
 
+use super::choice::TestChoice;
+use super::mode::TestMode;
 use crate::runners::{JunitError, failed_in_junit};
 
 /// What a user knows before the first run.
@@ -23,6 +25,12 @@ impl Suspects {
     /// Fails if the text is no such report.
     pub fn failed_in(report: &str) -> Result<Suspects, JunitError> {
         failed_in_junit(report).map(Suspects::Named)
+    }
+
+    /// Takes the tests of a case, if they fail by its delays. Its run then needs no other test.
+    pub fn delayed_in(case: &Case) -> Suspects {
+        let TestMode { tests, delays, .. } = TestMode::of(case);
+        tests.filter(|_| delays.is_some_and(|delays| !delays.is_empty())).map_or(Suspects::None, Suspects::Named)
     }
 
     /// Returns the names for the run without delays.

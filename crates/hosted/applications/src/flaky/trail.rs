@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use campaign::parts::PartId;
-use sim::{Case, Delay};
+use sim::Case;
+
+use super::mode::{Delay, TestMode};
 
 /// The tests and the delays of a run. With these, the search for a small case need not repeat that run.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
@@ -50,7 +52,9 @@ pub(super) struct ListedDelay {
 
 /// Returns a case that draws new delays for its test, and for the others in which it lists any.
 pub(super) fn variation(mut case: Case, number: u64) -> Case {
-    case.mode.delays.get_or_insert_default();
-    case.mode.delay_variation = number;
+    TestMode::edit(&mut case, |mode| {
+        mode.delays.get_or_insert_default();
+        mode.delay_variation = number;
+    });
     case
 }

@@ -4,11 +4,12 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use campaign::without_faults;
+use fault_sweep::Examination;
 use fault_sweep::tally::{Doubt, OperationNews, Reaction, Route, RouteEntry};
 use programs::host::transcript::{Call, Protocol, Transcript};
 use sim::{
-    Action, Case, DependencyFault, Examination, Fault, ItemOutcome, Outcome, Spec, Time, TransactionFault,
-    content_hash, is_disturbance,
+    Action, Case, DependencyFault, Fault, ItemOutcome, Outcome, Spec, Time, TransactionFault, content_hash,
+    is_disturbance,
 };
 
 use super::operation::{Damage, Disturbance, Operation, attribute, has_committed};
@@ -73,7 +74,7 @@ impl DisturbedRun {
         let request =
             attribute(&transcript.calls, fault.call).filter(|it| !is_past(&transcript.calls, *it, fault.time));
         let mut case = case.clone().with_learned(outcome);
-        case.mode.examination = None;
+        Examination::remove_from(&mut case);
         Some(DisturbedRun { case, item, transcript, fault, request, end: outcome.time })
     }
 

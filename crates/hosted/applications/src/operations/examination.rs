@@ -1,9 +1,9 @@
 //! Decides what a fault has done to its operation. A further run without a result proves nothing, so the operation is then not judged.
 
+use fault_sweep::Examination;
 use fault_sweep::tally::{Doubt, Reaction};
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::Transcript;
-use sim::Examination;
 
 use super::experiments::{Experiments, HANG};
 use super::incident::{Finding, IncidentBuilder, OperationBug, Verdict};

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use campaign::{Reruns, without_faults};
 use decoders::Session;
+use fault_sweep::make_calm;
 use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::{Store, Transcript};
 use sim::knobs::SUITE_MS;
-use sim::sweep::make_calm;
 use sim::{Case, NodeId, Outcome, Spec, Time};
 
 use super::disturbed::{DisturbedRun, locate};

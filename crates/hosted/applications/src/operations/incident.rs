@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use campaign::figure::Figures;
-use campaign::{IncidentKind, ServerError};
+use campaign::{ErrorKey, IncidentKind, ServerError};
 use databases::compare::Difference;
 use fault_sweep::tally::Reaction;
 use programs::host::transcript::{Call, Protocol, Transcript};
@@ -88,13 +88,17 @@ impl IncidentBuilder<'_> {
             SideBySide { request: run.request, fault: run.fault, last, resource }.figures(calm, disturbed);
         comparison.extend(rows::figures("without the fault", differences));
         let differing = [differences, beside_twice].into_iter().filter(|it| !it.is_empty());
-        Verdict::Found(Box::new(ServerError {
-            is_minor: is_silent_wait,
+        let key = ErrorKey {
             heads: without_route.map(|mistake| KeyMark::Operation.key(*mistake)).collect(),
             aliases: of_suspects.iter().copied().map(with_route).collect(),
+            ..ErrorKey::new(with_route(own))
+        };
+        Verdict::Found(Box::new(ServerError {
+            is_minor: is_silent_wait,
+            key: key.clone(),
             comparison: Figures(comparison),
             differing: differing.map(tables).collect(),
-            ..application.incident(kind, with_route(own), node, time, self.sentence(bug, disturbed))
+            ..application.incident(kind, key.id, node, time, self.sentence(bug, disturbed))
         }))
     }
 

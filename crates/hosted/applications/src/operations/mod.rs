@@ -47,10 +47,11 @@ mod writes;
 use std::sync::Arc;
 
 use campaign::{IncidentKind, JudgedRun, Reruns, Scenario, ServerError, judged_by};
+use fault_sweep::Examination;
 use fault_sweep::tally::{OperationNews, Reaction, RouteEntry, RunVerdicts, TestTally};
 use programs::host::context::HostContext;
 use programs::host::transcript::Transcript;
-use sim::{Case, CaseError, Examination, Outcome, Spec};
+use sim::{Case, CaseError, Outcome, Spec};
 
 use self::disturbed::{DisturbedRun, only_fault};
 use self::experiments::{Experiments, Memory};
@@ -102,7 +103,7 @@ enum Question {
 
 impl OperationJudge {
     fn question(&self, case: &Case, reruns: &Reruns<'_>) -> Question {
-        let question = match (case.mode.examination, case.learned.incident) {
+        let question = match (Examination::of(case), case.learned.incident) {
             (Some(examination), Some(key)) => Question::Show(examination, key),
             (Some(examination), None) => Question::Examine(examination),
             (None, _) if reruns.is_for_search() => Question::Glance,
@@ -143,12 +144,10 @@ impl OperationJudge {
                 Ok(outcome)
             }
             Question::Show(examination, awaited) => {
-                let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited));
+                let mut incident = self.incident(case, examination, reruns)?.filter(|it| it.key.matches(awaited));
                 // An acceptance is compared with the key that its case has stored.
-                let as_stored = |it: ServerError| {
-                    if it.aliases.contains(&awaited) { ServerError { key: awaited, ..it } } else { it }
-                };
-                let incident = incident.map(as_stored).map(Arc::new);
+                incident.iter_mut().filter(|it| it.key.aliases.contains(&awaited)).for_each(|it| it.key.id = awaited);
+                let incident = incident.map(Arc::new);
                 run(&|context| HostContext::edit(&mut context.shared).incident.clone_from(&incident))
             }
         }
@@ -162,7 +161,8 @@ impl OperationJudge {
     /// Returns the variant that a case examines.
     fn variant(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Variant, CaseError> {
         let mut case = case.clone();
-        (case.mode.examination, case.learned.incident) = (None, None);
+        Examination::remove_from(&mut case);
+        case.learned.incident = None;
         if let Some(known) = self.variants.get(&case) {
             return Ok(known);
         }

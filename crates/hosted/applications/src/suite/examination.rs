@@ -119,7 +119,7 @@ impl Examiner<'_> {
     fn incident(&self, symptom: Symptom, at: usize, position: usize) -> Option<SuiteIncident> {
         let Original { application, suite, log, baseline, .. } = self.original;
         let incident = SuiteIncident::new(symptom, (at, position), &log.passes[at], application, suite, baseline);
-        (self.verdict.incident.is_none() && self.awaited.is_none_or(|key| incident.error.has_key(key)))
+        (self.verdict.incident.is_none() && self.awaited.is_none_or(|key| incident.error.key.matches(key)))
             .then_some(incident)
     }
 

@@ -83,7 +83,8 @@ impl SuiteIncident {
         };
         let (key, time) = (KeyMark::Suite.key(place), pass.began + test.time.end);
         let bare = application.incident(IncidentKind::Suite, key, node, time, words + &failure.quote());
-        let error = ServerError { lines: failure.lines, heads: vec![KeyMark::Suite.key(subject_hash)], ..bare };
+        let mut error = ServerError { lines: failure.lines, ..bare };
+        error.key.heads.push(KeyMark::Suite.key(subject_hash));
         SuiteIncident { pass: at, test: position, error }
     }
 }

@@ -4,19 +4,21 @@
 //! |---|---|
 //! | here | the totals, and their lines, gaps and fields in a report |
 //! | `table` | the table of routes |
+//! | `first_round` | how far the first round has come |
 //! | `routes` | the faults of each dependency, by route |
 //! | `pairs` | the pairs of overlapped requests |
 //! | `suite` | the tests that faults have reached |
 //! | `doubt` | the reasons why further runs prove nothing |
 
 mod doubt;
+mod first_round;
 mod pairs;
 mod routes;
 mod suite;
 mod table;
 
-use campaign::tally::{Gap, Summary, Tally, Totals};
-use campaign::{Fields, HealthCheck, RunErrors, counted};
+use campaign::tally::{FirstRound, Gap, Summary, Tally, Totals};
+use campaign::{Fields, HealthCheck, RunErrors, SweptPoint, UntestedValues, counted};
 use serde::{Deserialize, Serialize};
 use sim::Annex;
 
@@ -90,6 +92,10 @@ impl Tally for SweepTally {
         shard.read().map(|SweepTally { tests, routes, pairs }| self.add(&tests, &routes, &pairs))
     }
 
+    fn first_round(&self, points: &[SweptPoint], untested: &UntestedValues) -> Option<FirstRound> {
+        first_round::describe(points, untested)
+    }
+
     fn to_report(&self) -> Fields {
         Fields::of(&ReportFields { routes: self.routes.cells(), overlaps: self.pairs.clone().into() })
     }
@@ -124,12 +130,12 @@ impl SweepTally {
 
     /// Tells whether the sweep's faults were in vain. A model or a `check` judges them in place of the automatic checks and the tests.
     fn gap(&self, totals: &Totals) -> Option<(HealthCheck, String)> {
-        let round = totals.first_round?;
+        let round = totals.search?;
         if round.lacks_targets {
             return Some((HealthCheck::NoWriteSeen, "the quick round has found no write to disturb".to_owned()));
         }
         let JudgedWrites { judged, pending, not_judged } = self.routes.writes();
-        let least = if round.is_complete { 1 } else { UNJUDGED_MIN };
+        let least = if round.has_finished_first_round { 1 } else { UNJUDGED_MIN };
         match self.tests.all_in_vain() {
             _ if totals.has_data_checker || judged + pending > 0 => None,
             _ if not_judged >= least => {

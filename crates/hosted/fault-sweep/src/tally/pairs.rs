@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use campaign::table::{Cell, Grade};
 use campaign::{counted, in_words};
 use serde::{Deserialize, Serialize};
-use sim::{LoadRequest, NodeId};
+use sim::NodeId;
 
 use super::doubt::Doubt;
+use crate::mode::LoadRequest;
 
 /// A pair that the sweep should overlap.
 #[derive(Clone, Debug)]

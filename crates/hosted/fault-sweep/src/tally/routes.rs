@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::IncidentKind;
 use serde::{Deserialize, Serialize};
-use sim::Examination;
 
 use super::doubt::Doubt;
 use super::pairs::{PairTally, PairToOverlap};
+use crate::mode::Examination;
 
 /// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
 const ENTRIES_MAX: usize = 16_384;

@@ -178,11 +178,10 @@ impl ErrorWatch {
         if heard == LineOutcome::Begins {
             self.heads.clear();
         }
-        let heads = self.heads.clone();
-        let error =
-            ServerError { incident, is_minor: is_outage, heads, ..self.entry(None, Some(logged), sentence, io) };
-        if self.heads.len() < HEADS_MAX && !self.heads.contains(&error.key) {
-            self.heads.push(error.key);
+        let mut error = ServerError { incident, is_minor: is_outage, ..self.entry(None, Some(logged), sentence, io) };
+        error.key.heads.clone_from(&self.heads);
+        if self.heads.len() < HEADS_MAX && !self.heads.contains(&error.key.id) {
+            self.heads.push(error.key.id);
         }
         // A program that gives up logs further errors on its way out.
         let is_graver = |(recent, entry): &(LoggedError, ServerError)| {
@@ -284,16 +283,19 @@ impl ErrorWatch {
             logged.as_ref().map_or(end.to_string(), |it| format!("{end}, after the {after} {}", it.describe()));
         let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(LoggedError::is_outage);
         // A server that gives up before it is ready says nothing about the exits of a ready one.
-        let exit_key = incident.map(|_| content_hash(&(&self.service, end.key_text())));
-        let bare = ServerError { incident, exit_key, ..self.entry(Some(end), None, end.to_string(), io) };
-        let unexplained = quoted.as_ref().map(|error| (error.key, Box::new(bare.clone())));
+        let entry = |logged, sentence| {
+            let mut exit = ServerError { incident, ..self.entry(Some(end), logged, sentence, io) };
+            exit.key.exit = incident.map(|_| content_hash(&(&self.service, end.key_text())));
+            exit
+        };
+        let bare = entry(None, end.to_string());
+        let unexplained = quoted.as_ref().map(|error| (error.key.id, Box::new(bare.clone())));
         let stands_for = quoted.clone().filter(|error| error.incident.is_some()).map(Box::new);
-        let entry = self.entry(Some(end), logged.as_ref(), sentence, io);
-        let exit = ServerError { incident, is_minor: is_outage, unexplained, exit_key, stands_for, ..entry };
+        let exit = ServerError { is_minor: is_outage, unexplained, stands_for, ..entry(logged.as_ref(), sentence) };
         self.look_for_awaited(&exit);
         self.log.lock().add_exit(exit, quoted.as_ref(), end.is_of_child());
         // Only a routine error leaves its exit unexplained. The first one of its kind makes that another incident.
-        if quoted.is_some_and(|error| self.log.lock().has_before(error.key, error.time)) {
+        if quoted.is_some_and(|error| self.log.lock().has_before(error.key.id, error.time)) {
             self.look_for_awaited(&bare);
         }
     }
@@ -313,7 +315,7 @@ impl ErrorWatch {
     }
 
     fn look_for_awaited(&mut self, error: &ServerError) {
-        if self.awaited == Some(error.key) && error.incident.is_some() {
+        if self.awaited == Some(error.key.id) && error.incident.is_some() {
             self.due = Some(error.clone());
         }
     }
@@ -334,7 +336,7 @@ pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, 
     let mut incident = incident_without_error(kind, format!("cannot go on: {reason}"), vec![reason.to_owned()], io);
     watch.iter().for_each(|watch| incident.host.clone_from(&watch.host));
     report_of_suite(incident.clone(), io);
-    if io.case().learned.incident == Some(incident.key) {
+    if io.case().learned.incident == Some(incident.key.id) {
         fail(incident, io);
     }
     sim::fail_with(
@@ -364,7 +366,7 @@ pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
 /// Returns the incident that a suite has just reported, if the case ends there.
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
     let key = io.case().learned.incident.filter(|_| io.id().is_client())?;
-    RunRequest::of(io.shared()).errors.as_ref()?.lock().last_of(io.id()).filter(|error| error.has_key(key)).cloned()
+    RunRequest::of(io.shared()).errors.as_ref()?.lock().last_of(io.id()).filter(|error| error.key.matches(key)).cloned()
 }
 
 /// The incident that further runs have proved, once the run has ended at it.

@@ -107,12 +107,13 @@ impl Action {
         }
     }
 
-    pub(crate) fn kind(&self) -> Option<FaultKind> {
+    /// The kind of fault that it is.
+    pub fn kind(&self) -> Option<FaultKind> {
         self.fault().map(Fault::kind)
     }
 
     /// The command that it runs.
-    pub(crate) fn command(&self) -> Option<&str> {
+    pub fn command(&self) -> Option<&str> {
         if let Action::Run(command) = self { Some(command) } else { None }
     }
 

@@ -14,12 +14,12 @@ pub struct Learned {
     /// The loops of executables that must give way to other threads.
     #[serde(skip_serializing_if = "is_default")]
     pub spin_loops: BTreeSet<SpinLoop>,
-    /// The hash of the test that the case is about. No other test decides its verdict.
+    /// The hash of the part of its run that the case is about. No other part decides its verdict.
     #[serde(rename = "test_hash", skip_serializing_if = "is_default")]
-    pub test: Option<u64>,
-    /// Whether the runner names that test only if it fails, as it does with a whole file or a fixture. Its absence then shows a fix.
+    pub part: Option<u64>,
+    /// Whether a run names that part only if it fails. Its absence then shows a fix.
     #[serde(rename = "unlisted_test", skip_serializing_if = "is_default")]
-    pub is_test_unlisted: bool,
+    pub is_part_unlisted: bool,
     /// The key of the incident at which the run ends.
     #[serde(rename = "incident_key", skip_serializing_if = "is_default")]
     pub incident: Option<u64>,
@@ -41,7 +41,7 @@ impl Learned {
     /// Adds what a later run has found out.
     pub fn extend(&mut self, later: &Learned) {
         self.spin_loops.extend(later.spin_loops.iter().cloned());
-        self.test = later.test.or(self.test);
+        self.part = later.part.or(self.part);
         self.incident = later.incident.or(self.incident);
     }
 

@@ -18,7 +18,7 @@ pub use self::dependency::{DependencyFault, DependencyFaults, READ_TIMEOUT_MAX};
 pub(crate) use self::item::Aim;
 pub use self::item::Item;
 pub use self::learned::{Learned, SpinLoop};
-pub use self::mode::{Attack, Delay, DelayAmount, Examination, LoadRequest, Mode, RequestId};
+pub use self::mode::{Attack, Mode, RequestId};
 pub use self::plan::Plan;
 pub use self::settings::Settings;
 pub use self::when::{Cue, Moment, Trigger, When};

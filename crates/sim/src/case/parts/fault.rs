@@ -258,7 +258,7 @@ impl FaultKind {
     }
 
     /// Whether the struck process restarts.
-    pub(crate) const fn ends_process(self) -> bool {
+    pub const fn ends_process(self) -> bool {
         matches!(self.harm(), Harm::Reboot | Harm::Restart) || matches!(self, FaultKind::Wipe)
     }
 

@@ -14,25 +14,26 @@ use crate::vocabulary::{NodeId, PPM, Time};
 const SEEDS_PPM: u32 = PPM / 4;
 
 impl Spec {
-    /// The requests of a suite are its tests, and twenty lost ones would only fail twenty tests.
-    pub(in crate::case) fn has_vanishing_clients(&self, expansion: &Expansion) -> bool {
+    /// Whether clients can vanish. The requests of a suite are its tests, and twenty lost ones would only fail twenty tests.
+    pub fn has_vanishing_clients(&self, expansion: &Expansion) -> bool {
         self.allows(FaultKind::SessionReset, expansion)
             && self.may_be_zero(WITHOUT_VANISHING_CLIENT)
             && self.knob(SUITE_MS).is_none()
     }
 
-    pub(in crate::case) fn has_graceful_stops(&self, expansion: &Expansion) -> bool {
+    /// Whether a process can get its stop signal.
+    pub fn has_graceful_stops(&self, expansion: &Expansion) -> bool {
         self.allows(FaultKind::Stop, expansion) && self.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.end() > 0)
     }
 
-    /// A missing knob counts as 0.
-    pub(in crate::case) fn may_be_zero(&self, knob: &str) -> bool {
+    /// Whether a seed can draw 0 for a knob. A missing knob counts as 0.
+    pub fn may_be_zero(&self, knob: &str) -> bool {
         self.knob(knob).is_none_or(|knob| *knob.values.start() == 0)
     }
 }
 
 /// Returns an item for each next connection of the clients. A client that has vanished connects again, and so meets the next item.
-pub(in crate::case) fn vanishings(fault: DependencyFault, from: Time) -> impl Iterator<Item = Item> {
+pub fn vanishings(fault: DependencyFault, from: Time) -> impl Iterator<Item = Item> {
     (1..).map(move |nth| Item::new(before(FIRST_REQUEST, nth, from), Action::FailDependency(fault), Target::Subject))
 }
 

@@ -13,7 +13,7 @@ pub(super) fn limit_restarts(items: &mut Vec<Item>, most: u32, stream: &mut Stre
 }
 
 /// The number of restarts that a drawn item can cause.
-pub(in crate::case) fn restarts(item: &Item) -> usize {
+pub fn restarts(item: &Item) -> usize {
     match item.aim() {
         _ if !item.kind().is_some_and(FaultKind::ends_process) => 0,
         Aim::Processes(ids) => ids.len(),

@@ -11,6 +11,7 @@ use crate::judge::claim::{Claim, Mistake};
 use crate::judge::finding::{Class, Finding};
 use crate::judge::property::BrokenProperty;
 use crate::judge::survival::{Recoverable, Service};
+use crate::vocabulary::STOPPED;
 use crate::vocabulary::{NodeId, Refusal, Time};
 
 /// The reason for a run without progress that is not a failure.
@@ -77,7 +78,7 @@ impl State {
         }
         let had_disk_errors = self.hosts[slot].state.is_disk_excuse_over;
         let claim = Claim::Stopped { reason: reason.to_owned(), had_disk_errors };
-        self.fail_by_process(slot, Class::Safety, "sim::stopped", claim);
+        self.fail_by_process(slot, Class::Safety, STOPPED, claim);
     }
 
     /// Returns a client that has not finished, and has asked in vain since before this time. A client need not know how to avoid a node

@@ -28,11 +28,12 @@ mod work;
 
 use std::sync::Arc;
 
-use campaign::{JudgedRun, Reruns, ServerError, without_faults};
+use campaign::{JudgedRun, Reruns, without_faults};
+use fault_sweep::LoadRequest;
 use fault_sweep::tally::{Doubt, OperationNews, PairReport, PairResult, PairTally, PairToOverlap};
 use programs::host::context::HostContext;
 use programs::host::transcript::Transcript;
-use sim::{Case, CaseError, End, LoadRequest, Outcome, Spec};
+use sim::{Case, CaseError, End, Outcome, Spec};
 
 use self::search::{Examined, Search};
 use self::stage::{Calm, Trial};
@@ -76,7 +77,7 @@ impl RaceJudge {
     }
 
     pub(super) fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let Some(requests) = case.mode.overlap.as_deref() else { return self.propose(reruns, run) };
+        let Some(requests) = &LoadRequest::overlapped_in(case) else { return self.propose(reruns, run) };
         let (calm, examined) = reruns.share(false, |reruns| self.examine(case, requests, reruns))?;
         match (case.learned.incident, reruns.request().errors.as_deref()) {
             (Some(awaited), errors) => {
@@ -158,15 +159,16 @@ fn show(case: &Case, awaited: u64, examined: &Examined, run: &mut JudgedRun<'_>)
     };
     // A fix that fails changes the statements, and with them the key.
     let is_same =
-        [KeyMark::Race, KeyMark::Conflict].iter().any(|it| it.is_in(awaited) && it.is_in(finding.incident.key));
+        [KeyMark::Race, KeyMark::Conflict].iter().any(|it| it.is_in(awaited) && it.is_in(finding.incident.key.id));
     if !is_same {
         return run(&|_| {});
     }
-    let incident = Arc::new(ServerError { key: awaited, ..finding.incident.clone() });
+    let mut incident = finding.incident.clone();
+    incident.key.id = awaited;
     run(&|context| {
         decode_requests(case, context);
         let hosts = HostContext::edit(&mut context.shared);
-        hosts.incident = Some(Arc::clone(&incident));
+        hosts.incident = Some(Arc::new(incident.clone()));
         hosts.experiment = Some(Arc::new(finding.schedule.clone().into_replay()));
         hosts.recording.transcript = Some(Arc::default());
     })

@@ -3,8 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use fault_sweep::LoadRequest;
 use programs::host::transcript::{Call, Protocol};
-use sim::{LoadRequest, NodeId};
+use sim::NodeId;
 
 use super::work::{Objects, Work, effects};
 

@@ -3,9 +3,10 @@
 use std::iter::once;
 
 use campaign::{Reruns, ServerError};
+use fault_sweep::LoadRequest;
 use fault_sweep::tally::{Doubt, PairReport, PairResult};
 use programs::host::transcript::Protocol;
-use sim::{LoadRequest, NodeId};
+use sim::NodeId;
 
 use super::moments::{self, Moment};
 use super::report::{Finding, Reporter};

@@ -2,8 +2,7 @@
 
 use std::ops::Range;
 
-use crate::case::parts::ClientLoad;
-use crate::vocabulary::Time;
+use sim::{ClientLoad, Time};
 
 /// During the fault, the gap between two operations is at least this part of their distance from its start or its end.
 const THINNING: u32 = 4;

@@ -1,11 +1,9 @@
 use std::time::Duration;
 
+use sim::sweep::{Passage, PointKey, PointKind, is_variant};
+use sim::{ClientLoad, Expansion, FaultKinds, Faults, Hex, Knob, Operator, Plans};
+
 use super::*;
-use crate::case::operator::Operator;
-use crate::case::parts::{ClientLoad, FaultKinds};
-use crate::case::point::{Passage, PointKey, PointKind};
-use crate::vocabulary::Hex;
-use crate::{Expansion, Faults, Knob};
 
 const NODE: NodeId = NodeId::node(1);
 
@@ -16,7 +14,8 @@ fn variant(restarts_max: u32, name: &str, sequel: Sequel) -> Case {
 
 fn with_tail(restarts_max: u32, name: &str, sequel: Sequel, tail: Tail) -> Case {
     let plans = Plans::default().with_warm_up(Duration::from_secs(60)).with_open_end(true).max_restarts(restarts_max);
-    let operator = Operator { commands: vec![("backup".into(), Site::OneOf(vec![NODE]))], ..Operator::default() };
+    let mut operator = Operator::default();
+    operator.commands.push(("backup".into(), Site::OneOf(vec![NODE])));
     let faults = Faults::none().with(FaultKind::Crash).with(FaultKind::DiskStall);
     let safety = Duration::from_secs(10)..=Duration::from_secs(20);
     let spec = Spec { faults: faults.with_plans(plans).with_operator(operator), safety, ..Spec::new("variants") };

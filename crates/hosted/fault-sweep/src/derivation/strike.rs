@@ -1,15 +1,14 @@
 //! The faults that a variant can have at each kind of point.
 
-use super::{MINUTE_NS, SECOND, Sequel, plans};
-use crate::case::knobs::{
+use sim::explaining::nanos;
+use sim::knobs::{
     SIGTERM_PPM, WITHOUT_CLOCK_STEP, WITHOUT_ERROR_RESPONSE, WITHOUT_LONG_DELAY, WITHOUT_REPETITION,
     WITHOUT_SHORT_DELAY, WITHOUT_SILENT_CONNECTION, WITHOUT_TRUNCATED_RESPONSE,
 };
-use crate::case::model::{Action, DependencyFault, TransactionFault};
-use crate::case::parts::{Fault, FaultKind, Point};
-use crate::case::point::{Occurrence, PointKind};
-use crate::case::spec::{Expansion, Spec};
-use crate::vocabulary::nanos;
+use sim::sweep::{Occurrence, PointKind, SweepRules};
+use sim::{Action, DependencyFault, Expansion, Fault, FaultKind, Point, Spec, TransactionFault};
+
+use super::{MINUTE_NS, SECOND, Sequel, rules};
 
 /// What a [`Strike`] does at its point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -49,7 +48,7 @@ pub(super) enum Length {
     /// It exceeds the timeouts of the system.
     Timeout,
     Minute,
-    /// It exceeds the [expiry](crate::case::point::Passage::expiry) at its point.
+    /// It exceeds the [expiry](sim::sweep::Passage::expiry) at its point.
     Expiry,
 }
 
@@ -131,13 +130,13 @@ const SIZES: [(Length, &str); 2] = [(Length::Second, "for a second"), (Length::M
 
 /// One fault at one kind of point.
 #[derive(Clone, Debug)]
-pub struct Strike {
+pub(crate) struct Strike {
     /// The points at which it strikes.
-    pub kind: PointKind,
+    pub(crate) kind: PointKind,
     /// Its name in a report.
-    pub name: String,
+    pub(crate) name: String,
     /// Its share of the work, in proportion to the other weights.
-    pub weight: u64,
+    pub(crate) weight: u64,
     pub(super) blow: Blow,
     pub(super) length: Length,
     /// Whether it always has [`Sequel::Repeat`].
@@ -150,7 +149,8 @@ impl Strike {
     }
 
     /// Returns those that the faults of a scenario allow.
-    pub fn all(spec: &Spec, expansion: &Expansion) -> Vec<Strike> {
+    pub(crate) fn all(spec: &Spec, expansion: &Expansion) -> Vec<Strike> {
+        let Some(rules) = SweepRules::of(spec) else { return Vec::new() };
         let mut all = Vec::from(BLOWS.map(|(kind, blow, name, weight)| Strike::new(kind, blow, name, weight)));
         let sized = all.iter().filter(|it| matches!(it.blow, Blow::Delay | Blow::Own(Fault::Pause, _)));
         let sizes = |it: &Strike| {
@@ -159,7 +159,7 @@ impl Strike {
         all.extend(Vec::from_iter(sized.flat_map(sizes)));
         all.push(Strike { is_repeated: true, ..Strike::new(PointKind::Request, Blow::Reset, "reset repeatedly", 1) });
         all.extend(STEPS.map(|(kind, by_ns, name)| Strike::new(kind, Blow::StepClocks(by_ns), name, 1)));
-        let commands = spec.faults.operator.commands.iter().enumerate().filter(|(_, (_, site))| site.test().is_none());
+        let commands = rules.operator.commands.iter().enumerate().filter(|(_, (_, site))| site.test().is_none());
         for (position, (command, _)) in commands {
             let at = |kind| Strike::new(kind, Blow::Run(position), &format!("run {command}"), 1);
             all.extend([PointKind::Goal, PointKind::Line].map(at));
@@ -172,7 +172,7 @@ impl Strike {
         // The response then waits for the sender, which acts on it when its lease is long gone.
         let pause = Strike::new(PointKind::Request, Blow::Own(Fault::Pause, AFTER), "pause beyond an expiry", 1);
         all.push(Strike { length: Length::Expiry, ..pause });
-        all.retain(|strike| spec.faults.plans.is_some() && strike.suits(spec, expansion));
+        all.retain(|strike| strike.suits(spec, expansion));
         all
     }
 
@@ -185,12 +185,12 @@ impl Strike {
         // A stop at a point is SIGKILL, which a scenario with only graceful stops has ruled out.
         let is_graceful = spec.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.start() >= 1_000_000);
         let allows = |kind| spec.allows(kind, expansion) && !(is_graceful && kind == FaultKind::Stop);
-        let plans = plans(spec);
+        let rules = rules(spec);
         // A scenario that names its longest timeout has a delay beyond that.
         let has_minute =
-            plans.longest_timeout.is_none() && (plans.is_open_ended || nanos(*spec.safety.end()) >= *MINUTE_NS.end());
+            rules.longest_timeout.is_none() && (rules.is_open_ended || nanos(*spec.safety.end()) >= *MINUTE_NS.end());
         self.blow.kinds().into_iter().flatten().all(allows)
-            && (self.kind != PointKind::Line || plans.strikes_at_lines)
+            && (self.kind != PointKind::Line || rules.strikes_at_lines)
             && (self.length != Length::Minute || has_minute)
             && self.switch().is_none_or(|knob| spec.may_be_zero(knob))
     }
@@ -209,7 +209,7 @@ impl Strike {
     }
 
     /// Returns what follows it, if a variant has drawn this sequel.
-    pub fn sequel(&self, spec: &Spec, drawn: Sequel) -> Sequel {
+    pub(crate) fn sequel(&self, spec: &Spec, drawn: Sequel) -> Sequel {
         let is_repeatable = !matches!(
             self.blow,
             Blow::StepClocks(_) | Blow::Hold | Blow::HoldAndCrash | Blow::ThenCrash(_) | Blow::FailCreation
@@ -235,7 +235,7 @@ impl Strike {
     }
 
     /// Estimates the work of a variant, from that of a usual tail and that of a boot of all nodes.
-    pub fn estimate(&self, tail: u64, boot: u64) -> u64 {
+    pub(crate) fn estimate(&self, tail: u64, boot: u64) -> u64 {
         match self.length {
             _ if self.ends_process() => tail + boot / 2,
             // Such a step ends all timers at once, or lets a run wait for its whole deadline.
@@ -248,7 +248,7 @@ impl Strike {
     }
 
     /// Returns its rank in the first round, which has the faults of single requests. A lost answer hides the most from a sender.
-    pub fn first_round(&self) -> Option<u8> {
+    pub(crate) fn first_round(&self) -> Option<u8> {
         match (self.blow, self.kind) {
             _ if self.is_repeated || self.length != Length::Timeout => None,
             (Blow::Reset, PointKind::Answer) => Some(0),
@@ -261,47 +261,47 @@ impl Strike {
     }
 
     /// Whether it crashes or kills a process.
-    pub fn ends_process(&self) -> bool {
+    pub(crate) fn ends_process(&self) -> bool {
         self.blow.kinds().iter().flatten().any(|kind| kind.ends_process())
     }
 
     /// Whether it always strikes many occurrences of its point.
-    pub fn is_repeated(&self) -> bool {
+    pub(crate) fn is_repeated(&self) -> bool {
         self.is_repeated
     }
 
     /// Whether it restarts a server that has just responded, and so has a connection.
-    pub fn restarts_server(&self) -> bool {
+    pub(crate) fn restarts_server(&self) -> bool {
         (self.kind, self.blow) == (PointKind::Answer, Blow::Own(Fault::Crash, AFTER))
     }
 
     /// Whether it sets the wall clocks back.
-    pub fn steps_back(&self) -> bool {
+    pub(crate) fn steps_back(&self) -> bool {
         matches!(self.blow, Blow::StepClocks(..0))
     }
 
     /// Whether it resets a connection, at a request or at its response.
-    pub fn is_reset(&self) -> bool {
+    pub(crate) fn is_reset(&self) -> bool {
         self.blow == Blow::Reset && !self.is_repeated
     }
 
     /// Whether it only fails or delays one request.
-    pub fn disturbs_one_request(&self) -> bool {
+    pub(crate) fn disturbs_one_request(&self) -> bool {
         self.first_round().is_some() || matches!(self.blow, Blow::Dependency(_))
     }
 
     /// Whether it loses a response.
-    pub fn loses_response(&self) -> bool {
+    pub(crate) fn loses_response(&self) -> bool {
         (self.kind, self.blow) == (PointKind::Answer, Blow::Reset)
     }
 
     /// Whether the strike with this name belongs to the first round.
-    pub fn is_of_first_round(name: &str) -> bool {
+    pub(crate) fn is_of_first_round(name: &str) -> bool {
         Strike::named(name).is_some_and(|strike| strike.first_round().is_some())
     }
 
     /// Whether the strike with this name is an error response.
-    pub fn is_error_response(name: &str) -> bool {
+    pub(crate) fn is_error_response(name: &str) -> bool {
         Strike::named(name).is_some_and(|strike| strike.switch() == Some(WITHOUT_ERROR_RESPONSE))
     }
 

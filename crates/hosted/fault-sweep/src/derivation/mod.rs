@@ -1,4 +1,4 @@
-//! Variants: the case of an earlier run up to one of its [points](super::point), one more fault, and a short tail.
+//! Derives the case of a variant: that of an earlier run up to one of its points, one more fault, and a short tail.
 
 mod load;
 mod strike;
@@ -7,22 +7,17 @@ mod tests;
 
 use std::ops::RangeInclusive;
 
+use sim::explaining::{Stream, nanos};
+use sim::knobs::{BULK_BYTES, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
+use sim::sweep::{HEAL_HORIZON_NS, Occurrence, SweepRules, ids, restarts, sync_ns, vanishings};
+use sim::{
+    Action, Case, Cue, DependencyFault, Fault, FaultKind, Item, ItemOutcome, NodeId, Point, RequestId, Seed, Site,
+    Spec, Target, Time, TransactionFault, Trigger, When, is_disturbance,
+};
+
 use self::load::{renew_load, thin_load};
-pub use self::strike::Strike;
+pub(crate) use self::strike::Strike;
 use self::strike::{AFTER, BEFORE, Blow, Length};
-use super::ids;
-use super::knobs::{BULK_BYTES, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
-use super::model::{Action, Case, Cue, DependencyFault, Item, RequestId, TransactionFault, Trigger, When};
-use super::operator::Site;
-use super::parts::{Fault, FaultKind, ItemOutcome, Point, Target};
-use super::point::Occurrence;
-use super::spec::Spec;
-use super::stream::Stream;
-use super::style::Plans;
-use super::swarm::everyday::vanishings;
-use super::swarm::restarts::restarts;
-use crate::case::swarm::dense::is_dense;
-use crate::vocabulary::{NodeId, Seed, Time, nanos};
 
 const MILLISECOND: u64 = 1_000_000;
 const SECOND: u64 = 1_000_000_000;
@@ -45,17 +40,14 @@ const CALM_NS: u64 = 65 * SECOND;
 
 /// A repeated fault strikes each replica this often, within this time. The usual pools have up to 15 connections, and each strike may
 /// cost one. A restart is too costly for that, and empties no pool.
-pub const REPETITIONS: u32 = 20;
+pub(crate) const REPETITIONS: u32 = 20;
 const REPEATED_RESTARTS: u32 = 3;
 const REPETITIONS_NS: u64 = 20 * SECOND;
 const REPLICAS_MAX: usize = 5;
 
-/// A node learns of the heal this long before it. With an earlier heal, the run could part from its base before the point.
-pub const HEAL_HORIZON_NS: u64 = 3 * SECOND;
-
 /// A run whose points variants can strike.
 #[derive(Debug)]
-pub struct Base {
+pub(crate) struct Base {
     case: Case,
     /// Its items, each with the time of its strike in the plan.
     items: Vec<(Item, Option<Time>)>,
@@ -63,7 +55,7 @@ pub struct Base {
 
 /// The end of a variant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Tail {
+pub(crate) enum Tail {
     /// It heals soon after its fault.
     Short,
     /// It has load for at least as long as the shortest fresh seed, on which a final check may rely.
@@ -72,7 +64,7 @@ pub enum Tail {
 
 /// What follows the fault of a variant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Sequel {
+pub(crate) enum Sequel {
     /// The load goes on.
     None,
     /// No further operation begins before the heal, because new work can hide a stuck worker.
@@ -83,47 +75,14 @@ pub enum Sequel {
     Repeat,
 }
 
-/// Whether a campaign of a scenario sweeps.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Sweeps {
-    /// State machines have no points, and classic seeds no sweep.
-    Never,
-    /// Only `--sweep` turns it on.
-    OnRequest,
-    /// It sweeps if the campaign has no number of seeds or events.
-    WithinTime,
-    /// The scenario has [asked for it](Plans::sweep).
-    Always,
-}
-
-impl Sweeps {
-    /// Returns the rule of a scenario.
-    pub fn of(spec: &Spec) -> Sweeps {
-        match spec.faults.plans.filter(|plans| !plans.is_classic()) {
-            None => Sweeps::Never,
-            Some(plans) if plans.sweeps => Sweeps::Always,
-            Some(plans) if plans.is_supervised() => Sweeps::WithinTime,
-            Some(_) => Sweeps::OnRequest,
-        }
-    }
-}
-
-/// Whether a case is a dense variant or has a fault that the sweep has added, so that its seed does not expand to it.
-pub fn is_variant(case: &Case) -> bool {
-    is_dense(case)
-        || case.mode.is_calm
-        || case.mode.awaited_request.is_some()
-        || case.plan.items.iter().any(|item| is_swept(item) || ids::SEQUELS.contains(&item.id))
-}
-
 /// Gives a case without faults little load, and a length that reveals slow timers, as far as its scenario allows that.
 pub fn make_calm(spec: &Spec, case: &mut Case) {
     let suite_ns = case.knobs.get(SUITE_MS).map(|ms| ms.saturating_mul(MILLISECOND));
     let wanted_ns = CALM_NS.max(suite_ns.unwrap_or(0).saturating_add(RECOVERY_NS));
-    let (plans, wanted) = (plans(spec), Time::from_nanos(wanted_ns).max(Time::from_duration(*spec.safety.start())));
+    let (rules, wanted) = (rules(spec), Time::from_nanos(wanted_ns).max(Time::from_duration(*spec.safety.start())));
     // The times of test commands depend on the heal.
-    if plans.moves_heal && case.plan.items.is_empty() {
-        let latest = if plans.is_open_ended { wanted } else { Time::from_duration(*spec.safety.end()) };
+    if rules.moves_heal && case.plan.items.is_empty() {
+        let latest = if rules.is_open_ended { wanted } else { Time::from_duration(*spec.safety.end()) };
         case.plan.heal.at_ns = wanted.min(latest);
     }
     // One pass of a suite shows all its requests.
@@ -141,12 +100,6 @@ pub fn make_calm(spec: &Spec, case: &mut Case) {
     case.knobs.extend(spec.knob(VERSIONS_BEHIND).map(|knob| (knob.name.clone(), *knob.values.start())));
 }
 
-/// Whether an item disturbs the system. A reseed does not, and a test command is the load.
-pub fn is_disturbance(spec: &Spec, item: &Item) -> bool {
-    let is_test = item.action.command().is_some_and(|command| spec.faults.operator.test_named(command).is_some());
-    !is_test && !matches!(item.action, Action::Reseed { .. })
-}
-
 /// Whether each node of a case must go on with its periodic requests after the heal.
 ///
 /// Nobody can call a node that stays down. An operator may stop a schedule or change its requests, and a schedule by the wall clock may
@@ -156,30 +109,16 @@ pub fn demands_periodic_requests(spec: &Spec, case: &Case) -> bool {
         Action::Run(_) | Action::ChangeMember(_) | Action::ChangeVersion(_) => is_disturbance(spec, item),
         _ => item.outlasts_heal || item.kind() == Some(FaultKind::WallJump),
     };
-    let heals_all = case.plan.heal.core.as_ref() == Some(&case.nodes) && spec.faults.operator.pools.is_empty();
+    let heals_all = case.plan.heal.core.as_ref() == Some(&case.nodes);
     // Only a scenario file has a property that can wait for a request.
-    heals_all && spec.faults.plans.is_some_and(|plans| plans.moves_heal) && !case.plan.items.iter().any(is_excuse)
-}
-
-/// Whether the sweep has added an item to its case.
-pub fn is_swept(item: &Item) -> bool {
-    ids::SWEPT.contains(&item.id)
-}
-
-/// Returns the points at which the sweep has added faults to a case.
-pub fn struck_points(case: &Case) -> Vec<String> {
-    let added = case.plan.items.iter().filter(|item| is_swept(item));
-    let point = |item: &Item| match &item.action {
-        Action::Hold(work) => Some(format!("the start of {work}")),
-        Action::FailCreation(name) => Some(format!("the creation of `{name}`")),
-        _ => item.point().map(str::to_owned),
-    };
-    added.filter_map(point).collect()
+    heals_all
+        && SweepRules::of(spec).is_some_and(|rules| rules.moves_heal && rules.operator.pools.is_empty())
+        && !case.plan.items.iter().any(is_excuse)
 }
 
 impl Base {
     /// Describes a run by its case, the outcomes of its items, and the origin of its plan.
-    pub fn new(case: Case, outcomes: &[ItemOutcome], origin: Time) -> Base {
+    pub(crate) fn new(case: Case, outcomes: &[ItemOutcome], origin: Time) -> Base {
         let strike = |outcome: &ItemOutcome| match outcome {
             ItemOutcome::Fired(time) => Some(Time::from_duration(*time - origin)),
             ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
@@ -189,7 +128,7 @@ impl Base {
     }
 
     /// Returns its case with a wait for a periodic request, if that wait [proves anything](demands_periodic_requests).
-    pub fn awaiting(&self, spec: &Spec, request: RequestId) -> Option<Case> {
+    pub(crate) fn awaiting(&self, spec: &Spec, request: RequestId) -> Option<Case> {
         let mut case = self.case.clone();
         case.mode.is_brief = false;
         case.mode.awaited_request = Some(request);
@@ -198,17 +137,17 @@ impl Base {
     }
 
     /// Whether it is the calm run of a scenario file. Only a variant of that has an operation with exactly one fault.
-    pub fn is_calm_run_of_file(&self, spec: &Spec) -> bool {
-        self.case.mode.is_calm && self.items.is_empty() && plans(spec).moves_heal
+    pub(crate) fn is_calm_run_of_file(&self, spec: &Spec) -> bool {
+        self.case.mode.is_calm && self.items.is_empty() && rules(spec).moves_heal
     }
 
     /// Whether its faults begin with the first boot.
-    pub fn is_cold(&self) -> bool {
+    pub(crate) fn is_cold(&self) -> bool {
         self.case.warm_up().is_none()
     }
 
     /// Whether a variant can have this fault at this occurrence.
-    pub fn admits(&self, spec: &Spec, at: &Occurrence, strike: &Strike) -> bool {
+    pub(crate) fn admits(&self, spec: &Spec, at: &Occurrence, strike: &Strike) -> bool {
         let own = || self.before(at).filter(|item| ids::SWEPT.contains(&item.id));
         strike.kind == at.kind()
             && strike.is_allowed(at)
@@ -223,11 +162,11 @@ impl Base {
 
     fn restarts_left(&self, spec: &Spec, at: &Occurrence) -> usize {
         let so_far = || self.before(at).map(restarts).sum();
-        plans(spec).restarts_max.map_or(usize::MAX, |most| (most as usize).saturating_sub(so_far()))
+        rules(spec).restarts_max.map_or(usize::MAX, |most| (most as usize).saturating_sub(so_far()))
     }
 
     /// Returns the variant with a fault that it [admits](Self::admits), and the position of its new item. The seed draws the lengths.
-    pub fn variant(
+    pub(crate) fn variant(
         &self,
         spec: &Spec,
         at: &Occurrence,
@@ -236,7 +175,7 @@ impl Base {
         sequel: Sequel,
         tail: Tail,
     ) -> (Case, usize) {
-        let (mut case, plans) = (self.case.clone(), plans(spec));
+        let (mut case, rules) = (self.case.clone(), rules(spec));
         let (added, effect_ns) = self.items_of(spec, at, strike, &mut Stream::new(seed, "sweep", "lengths"));
         let sequel = strike.sequel(spec, sequel);
         let end = |item: &Item| {
@@ -254,7 +193,7 @@ impl Base {
         let repeats_until = at.time.plus_nanos(if sequel == Sequel::Repeat { REPETITIONS_NS } else { HEAL_HORIZON_NS });
         let early = later.iter().map(end).fold(fault.end, Time::max).plus_nanos(RECOVERY_NS).max(repeats_until);
         let heal = match tail {
-            _ if !plans.moves_heal => case.plan.heal.at_ns,
+            _ if !rules.moves_heal => case.plan.heal.at_ns,
             Tail::Short => early.min(self.latest_heal(spec)),
             Tail::Whole => early.min(self.latest_heal(spec)).max(Time::from_duration(*spec.safety.start())),
         };
@@ -262,10 +201,10 @@ impl Base {
         let mut free = ids::SWEPT.filter(|id| self.before(at).all(|item| item.id != *id));
         items.extend(self.later_tests(spec, at, heal));
         let position = items.len();
-        items.extend(added.into_iter().map(|item| Item { id: free.next().expect("the base admits it"), ..item }));
+        items.extend(added.into_iter().map(|item| item.with_id(free.next().expect("the base admits it"))));
         let free = ids::SEQUELS.filter(|id| self.before(at).all(|item| item.id != *id));
         items.extend(
-            later.into_iter().filter(|item| item.when.time < heal).zip(free).map(|(item, id)| Item { id, ..item }),
+            later.into_iter().filter(|item| item.when.time < heal).zip(free).map(|(item, id)| item.with_id(id)),
         );
         case.plan.heal.at_ns = heal;
         case.plan.items = items;
@@ -297,21 +236,17 @@ impl Base {
                     for &node in &nodes {
                         let nth = if node.is_some_and(|it| it != at.subject) { more } else { trigger.nth + more };
                         let when = When::on(Trigger { node, nth, ..trigger.clone() }, *time);
-                        items.push(Item { when, ..item.clone() });
+                        items.push(item.clone().with_when(when));
                     }
                 }
             }
             (Sequel::Restart, _, Some(restart)) => {
                 let node = if let Target::Node(node) = restart.target { node } else { at.subject };
                 let mut times = (1..).map(|step| end.plus_nanos(step * RECOVERY_NS));
-                let commands = spec.faults.operator.commands.iter().filter(|(_, site)| site.test().is_none());
+                let commands = rules(spec).operator.commands.iter().filter(|(_, site)| site.test().is_none());
                 let choose = |ids: &[NodeId]| if ids.contains(&node) { node } else { ids[0] };
                 items.extend(commands.zip(&mut times).map(|((command, site), time)| site.item(command, time, choose)));
-                items.extend(times.next().map(|time| Item {
-                    when: When::at(time),
-                    target: Target::Node(node),
-                    ..restart.clone()
-                }));
+                items.extend(times.next().map(|time| restart.clone().with_when(When::at(time)).with_target(node)));
             }
             _ => {}
         }
@@ -322,9 +257,9 @@ impl Base {
 
     /// A scenario may survive only faults that fit into its `duration`, such as stalls below the time of a lease.
     fn latest_heal(&self, spec: &Spec) -> Time {
-        match plans(spec) {
-            plans if !plans.moves_heal => self.case.plan.heal.at_ns,
-            plans if plans.is_open_ended => Time::from_nanos(u64::MAX),
+        match rules(spec) {
+            rules if !rules.moves_heal => self.case.plan.heal.at_ns,
+            rules if rules.is_open_ended => Time::from_nanos(u64::MAX),
             _ => Time::from_duration(*spec.safety.end()).max(self.case.plan.heal.at_ns),
         }
     }
@@ -338,9 +273,9 @@ impl Base {
     fn later_tests(&self, spec: &Spec, at: &Occurrence, heal: Time) -> impl Iterator<Item = Item> {
         let later = self.items.iter().filter(|(_, struck)| struck.is_none_or(|time| time > at.time));
         later.filter_map(move |(item, _)| {
-            let (_, test) = spec.faults.operator.test_named(item.action.command()?)?;
+            let (_, test) = rules(spec).operator.test_named(item.action.command()?)?;
             let time = if test.prefix.is_last() { Time::from_nanos(heal.as_nanos() - 1) } else { item.when.time };
-            (at.time < time && time < heal).then(|| Item { when: When::at(time), ..item.clone() })
+            (at.time < time && time < heal).then(|| item.clone().with_when(When::at(time)))
         })
     }
 
@@ -349,7 +284,7 @@ impl Base {
         // Any process may pass the point, so that the item stays right if the shrinker lets another node lead.
         let on =
             |point| When::on(Trigger { cue: Cue::Point(at.key().to_owned()), node: None, nth: at.nth, point }, at.from);
-        let long_ns = stream.between(&match (strike.length, plans(spec).longest_timeout.map(nanos)) {
+        let long_ns = stream.between(&match (strike.length, rules(spec).longest_timeout.map(nanos)) {
             (Length::Second, _) => SECOND_NS,
             (Length::Timeout, Some(ns)) => ns.saturating_add(ns / 4)..=ns.saturating_mul(2),
             (Length::Timeout, None) => LONG_NS,
@@ -362,7 +297,7 @@ impl Base {
             let lasts_ns = match fault {
                 Fault::Crash | Fault::Stop => down_ns,
                 // A sync takes at most one and a half times the mean.
-                Fault::IoError => error_ns.max(2 * self.case.speed().sync_ns),
+                Fault::IoError => error_ns.max(2 * sync_ns(&self.case)),
                 _ => long_ns,
             };
             Item::new(when, fault, target).lasting_ns(lasts_ns)
@@ -411,10 +346,11 @@ impl Base {
                 vec![hold(long_ns / 2 + 1), inject(Fault::Crash, crash, Target::Node(at.subject))]
             }
             Blow::Run(position) => {
-                let (command, site) = &spec.faults.operator.commands[position];
+                let (command, site) = &rules(spec).operator.commands[position];
                 let item = site.item(command, at.time, |ids| ids[0]);
                 let runs_here = matches!(site, Site::OneOf(ids) if ids.contains(&at.subject));
-                vec![Item { when: on(AFTER), target: if runs_here { Target::Subject } else { item.target }, ..item }]
+                let item = item.with_when(on(AFTER));
+                vec![if runs_here { item.with_target(Target::Subject) } else { item }]
             }
         };
         let effect_ns = match strike.blow {
@@ -432,6 +368,6 @@ fn beyond_expiry_ns(at: &Occurrence) -> Option<RangeInclusive<u64>> {
     at.passage.expiry.map(nanos).map(|ns| ns + ns / 20..=ns + ns / 4)
 }
 
-fn plans(spec: &Spec) -> Plans {
-    spec.faults.plans.expect("only hosted programs have points")
+fn rules(spec: &Spec) -> SweepRules<'_> {
+    SweepRules::of(spec).expect("only hosted programs have points")
 }
