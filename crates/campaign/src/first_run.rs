@@ -33,7 +33,7 @@ pub fn first_run(
             (request.last_lines, request.memo) = (Some(Arc::clone(&last)), memo.cloned());
         };
         let mut options = RunOptions { pulse: Some(&watch.signs.pulse), ..RunOptions::default() };
-        let outcome = scenario.run_with_context(add, case, &mut options, None).expect("the case is the scenario's own");
+        let outcome = scenario.run_own(add, case, &mut options);
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             watch.halted();
         }

@@ -20,7 +20,7 @@ pub(super) struct Pending {
     pub(super) history: History,
     /// The [name](AlikeFailures::name) of its file.
     pub(super) name: Option<u64>,
-    /// The run keys of its runs in this campaign.
+    /// Its runs in this campaign.
     pub(super) failed_runs: Vec<FailedRun>,
 }
 

@@ -179,7 +179,9 @@ impl Pipeline<'_> {
                 self.announce(scenario, &failure, path);
                 let key = failure.key();
                 let own = findings.failures().filter(|it| it.failure.stored.case.scenario == scenario.name());
-                let mut alike = own.filter(|it| it.standing == Standing::New && it.key.is_alike(&key));
+                let mut alike = own.filter(|it| {
+                    it.standing == Standing::New && (it.key.is_alike(&key) || it.failure.digest == failure.digest)
+                });
                 let effort = match self.effort(self.shrink_time) {
                     effort if !key.is_of_server() => effort.after_alike(alike.next().is_some()),
                     _ if alike.any(|it| it.key == key) => Effort::NoRun,

@@ -260,11 +260,6 @@ impl<'a> Runs<'a> {
         show: Option<&mut ShowDisk<'_>>,
         edit: &dyn Fn(&mut RunContext),
     ) -> Result<(Outcome, RunErrors), RunError> {
-        // The engine has the better message for the case of another scenario.
-        if case.scenario == self.scenario.name() {
-            let misfit = |error| RunError::Case(CaseError::Misfit(format!("`mode`: {error}")));
-            self.scenario.search().check_mode(case).map_err(misfit)?;
-        }
         let RunOptions { fates, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));
@@ -345,6 +340,16 @@ mod tests {
         fn share_state(&self, shared: &mut Shared) {
             self.0.lock().unwrap().push(RunRequest::of(shared).memo.is_some());
         }
+    }
+
+    #[test]
+    fn case_with_the_field_of_another_search_does_not_run() {
+        let scenario = crate::scenario::<sim::Idle<Silence>>("silence").build();
+        let mut case = scenario.spec().expand(Hex(1), &Expansion::default());
+        case.mode = serde_json::from_str(r#"{"tests": ["a"]}"#).unwrap();
+        let refusal = "`mode`: unknown field `tests`";
+        assert_eq!(scenario.run(&case, &mut sim::RunOptions::default()).unwrap_err().to_string(), refusal);
+        assert_eq!(Runs::new(&scenario, &Watchdog::new(STEP_LIMIT)).run(&case).unwrap_err().to_string(), refusal);
     }
 
     #[test]

@@ -190,6 +190,7 @@ impl Scenario {
     /// # Errors
     /// Returns a [`CaseError`] without a run if the case does not fit the scenario.
     pub fn run(&self, case: &Case, options: &mut RunOptions<'_>) -> Result<Outcome, CaseError> {
+        self.check_mode(case)?;
         (self.run)(&self.context, case, options, None)
     }
 
@@ -201,9 +202,28 @@ impl Scenario {
         options: &mut RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, CaseError> {
+        self.check_mode(case)?;
         let mut context = self.context.clone();
         edit(&mut context);
         (self.run)(&context, case, options, show)
+    }
+
+    /// Runs a case that the scenario's search has made before the scenario got that search.
+    pub(crate) fn run_own(
+        &self,
+        edit: impl FnOnce(&mut RunContext),
+        case: &Case,
+        options: &mut RunOptions<'_>,
+    ) -> Outcome {
+        let mut context = self.context.clone();
+        edit(&mut context);
+        (self.run)(&context, case, options, None).expect("the case is the scenario's own")
+    }
+
+    fn check_mode(&self, case: &Case) -> Result<(), CaseError> {
+        // The engine has the better message for the case of another scenario.
+        let checked = if case.scenario == self.name() { self.search.check_mode(case) } else { Ok(()) };
+        checked.map_err(|error| CaseError::Misfit(format!("`mode`: {error}")))
     }
 }
 

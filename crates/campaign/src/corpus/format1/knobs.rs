@@ -29,7 +29,7 @@ const FIELDS: &[(&str, &str, &str, Convert)] = &[
     ("sim.periodic_request", "mode", "awaited_request", |it| {
         Some(json!({"node": format!("n{}", it >> 32), "hash": it as u32}))
     }),
-    ("sim.learned.part", "learned", "test_hash", number),
+    ("sim.learned.test", "learned", "test_hash", number),
     // Bit 32 has marked the rules by which the incident was found.
     ("sim.learned.incident", "learned", "incident_key", |it| number((it as u32).into())),
 ];
@@ -70,7 +70,7 @@ fn take(case: &mut Map<String, Value>, knob: &str, value: u64) -> Option<()> {
     } else if knob == "sim.listed_delays" {
         if let Some(variation) = value.checked_sub(1) {
             list(object(case, "mode")?, "delays")?;
-            object(case, "mode")?.insert("delay_variation".into(), variation.into());
+            object(case, "mode")?.extend((variation > 0).then(|| ("delay_variation".into(), variation.into())));
         }
     } else if knob == "sim.learned.passed" {
         case.insert("accepted_digest".into(), format!("{value:012x}").into());
@@ -135,7 +135,7 @@ mod tests {
         let mut case = json!({"knobs": {
             "batch": 3, "sim.rules": 2, "sim.crash_model": 0, "sim.schedule": 3, "sim.plan_style": 9, "sim.dropped_switches": 0x101,
             "sim.learned.passed": 0x0311_5ded_c16b_u64,
-            "sim.calm": 1, "sim.periodic_request": 2_u64 << 32 | 7, "sim.learned.incident": 1_u64 << 32 | 5,
+            "sim.learned.test": 11, "sim.calm": 1, "sim.periodic_request": 2_u64 << 32 | 7, "sim.learned.incident": 1_u64 << 32 | 5,
             "sim.learned.spin.0a.libc.so.6+0x10": 10, "sim.learned.delay.b.wait.c": 500, "sim.listed_delays": 3,
             "sim.fingerprint.db": 1, "sim.input./etc/a.b": 0, "sim.fingerprint.t.py": 2, "sim.input../tests/t.py": 3,
         }});
@@ -149,7 +149,10 @@ mod tests {
                 "from_calm_run": true, "awaited_request": {"node": "n2", "hash": 7}, "delay_variation": 2,
                 "delays": [{"kind": "wait", "amount": {"time_ns": 500}, "test_hash": 11, "place_hash": 12}],
             },
-            "learned": {"incident_key": 5, "spin_loops": [{"file_hash": 10, "address": "libc.so.6+0x10", "offset": 16}]},
+            "learned": {
+                "test_hash": 11, "incident_key": 5,
+                "spin_loops": [{"file_hash": 10, "address": "libc.so.6+0x10", "offset": 16}],
+            },
             "files": {"versions": {"db": 1}, "inputs": {"/etc/a.b": 0, "./tests/t.py": 3}},
         });
         assert_eq!(case, expected);

@@ -53,7 +53,10 @@ impl DelayAmount {
 
 impl TestMode {
     pub(super) fn read(case: &Case) -> serde_json::Result<TestMode> {
-        TestMode::deserialize(&case.mode.of_search)
+        match case.mode.overlap {
+            Some(_) => Err(serde::de::Error::custom("unknown field `overlap`")),
+            None => TestMode::deserialize(&case.mode.of_search),
+        }
     }
 
     /// A case with a wrong mode does not run, so the default can stand for that.
