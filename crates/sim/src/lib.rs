@@ -177,7 +177,7 @@ pub use engine::system::{System, Types};
 pub use engine::timers::Timers;
 pub use engine::world::fault::NamedMessage;
 pub use engine::world::{Pending, World};
-pub use event::debug_text::abridged_state;
+pub use event::debug_text::{abridged_state, contrasted_states};
 pub use event::{
     Caption, Causes, ClockEvent, Death, DiskEvent, Event, FileFate, FileNames, Handling, Input, LiveEvent, Loss,
     NameChange, NameFate, PlanEvent, ProcessEvent, Record, Remark, STARVATION_MIN, ScriptEvent, Segment, SessionEvent,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::{Claim, Event, Finding, NodeId, NodeState, ProcessEvent, Record, SMALL_CLUSTER_MAX, abridged_state};
+use sim::{Claim, Event, Finding, NodeId, NodeState, ProcessEvent, Record, SMALL_CLUSTER_MAX, contrasted_states};
 
 /// The number of characters shown of a state.
 const STATE_WIDTH: usize = 400;
@@ -40,8 +40,12 @@ impl States {
         let is_shown = |node: &&NodeId| {
             !self.last.is_empty() && (nodes.len() <= SMALL_CLUSTER_MAX || has_evidence(**node)) && !is_described(**node)
         };
+        let shown = Vec::from_iter(nodes.iter().filter(is_shown).take(SMALL_CLUSTER_MAX));
+        let (known, states): (Vec<_>, Vec<_>) =
+            shown.iter().filter_map(|node| Some((*node, self.last.get(node)?.as_str()))).unzip();
+        let states = BTreeMap::from_iter(known.into_iter().zip(contrasted_states(&states, STATE_WIDTH)));
         let line = |node: &NodeId| {
-            let state = self.last.get(node).map(|state| abridged_state(state, STATE_WIDTH).replace('\n', " "));
+            let state = states.get(node).map(|state| state.replace('\n', " "));
             match (state, self.down.contains(node)) {
                 (Some(state), false) => format!("{node} {state}"),
                 (Some(state), true) => format!("{node} is down; before: {}", state.trim_start_matches("is ")),
@@ -49,6 +53,6 @@ impl States {
                 (None, false) => format!("{node} has no state yet"),
             }
         };
-        nodes.iter().filter(is_shown).take(SMALL_CLUSTER_MAX).map(line).collect()
+        shown.into_iter().map(line).collect()
     }
 }

@@ -64,10 +64,11 @@ impl Phrase {
         Phrase { brief: in_one_line(brief), ..self }
     }
 
-    /// Continues the last clause.
+    /// Continues the last clause. An event without words in a short report stays so.
     pub(super) fn and(self, rest: &str) -> Phrase {
         let rest = in_one_line(rest);
-        Phrase { what: self.what + &rest, brief: self.brief + &rest, ..self }
+        let brief = if self.brief.is_empty() { self.brief } else { self.brief + &rest };
+        Phrase { what: self.what + &rest, brief, ..self }
     }
 
     /// Appends the text of the next line of the same process, if it fits.

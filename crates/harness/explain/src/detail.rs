@@ -140,7 +140,12 @@ impl<'a> Detail<'a> {
             let has_effect = lines.get(index + 1).is_some_and(|next| next.event == line.event);
             if is_needed || !self.is_implied(line, has_effect, &shown) {
                 let remark = remark.map(|remark| format!("  ({remark})")).unwrap_or_default();
-                shown.push(StoryLine { text: line.text.clone().and(&remark), ..line.clone() });
+                let mut text = line.text.clone().and(&remark);
+                // A timer says nothing by itself, so a short report tells what it has changed.
+                if let Some(change) = change.as_ref().filter(|_| text.brief.is_empty()) {
+                    text = text.in_brief(&format!("{} at its timer", change.text.brief));
+                }
+                shown.push(StoryLine { text, ..line.clone() });
                 shown.extend(change);
             } else {
                 left_out += 1;

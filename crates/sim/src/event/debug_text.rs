@@ -59,6 +59,48 @@ pub fn abridged_state(text: &str, width: usize) -> String {
     }
 }
 
+/// Shortens the states of several nodes to about `width` characters each. The fields in which they differ stay, however deep they lie.
+pub fn contrasted_states(states: &[&str], width: usize) -> Vec<String> {
+    states.iter().map(|state| contrasted(state, states, width)).collect()
+}
+
+/// Shortens one of `all` values. With a `width` of 0, it keeps only the fields that differ.
+fn contrasted(text: &str, all: &[&str], width: usize) -> String {
+    let Some((value, columns)) = columns(text, all).filter(|_| text.len() > width) else {
+        return abridged_state(text, width.max(SIDE_MAX));
+    };
+    let differs = |at: &usize| columns[*at].iter().any(|other| *other != value.parts[*at]);
+    let (differing, mut equal): (Vec<usize>, Vec<usize>) = (0..value.parts.len()).partition(differs);
+    let mut shown = vec![String::new(); value.parts.len()];
+    differing.iter().for_each(|at| shown[*at] = contrasted(value.parts[*at], &columns[*at], 0));
+    let len = |shown: &[String]| value.head.len() + shown.iter().map(|part| part.len() + 2).sum::<usize>();
+    // An equal field can be the cause too, such as the term of two leaders. So the shortest ones get half of the remaining room.
+    let lacking: usize = differing.iter().map(|at| value.parts[*at].len().saturating_sub(shown[*at].len())).sum();
+    let reserved = lacking.min(width.saturating_sub(len(&shown)) / 2);
+    equal.sort_by_key(|at| value.parts[*at].len());
+    for at in equal {
+        if len(&shown) + value.parts[at].len() + reserved <= width {
+            value.parts[at].clone_into(&mut shown[at]);
+        }
+    }
+    let share = width.saturating_sub(len(&shown)) / differing.len();
+    for at in differing.into_iter().filter(|_| share > 0) {
+        shown[at] = contrasted(value.parts[at], &columns[at], shown[at].len() + share);
+    }
+    let rest = shown.iter().any(String::is_empty).then(|| "..".to_owned());
+    let shown = Vec::from_iter(shown.into_iter().filter(|part| !part.is_empty()).chain(rest));
+    [value.head, &shown.join(", "), value.tail].concat()
+}
+
+/// Returns a struct, and for each of its fields the texts in all structs of its type. Returns none unless some of these differ.
+fn columns<'a>(text: &'a str, all: &[&'a str]) -> Option<(Compound<'a>, Vec<Vec<&'a str>>)> {
+    let value = Compound::of(text).filter(Compound::has_fields)?;
+    let is_alike = |other: &Compound<'_>| (other.head, other.parts.len()) == (value.head, value.parts.len());
+    let alike = Vec::from_iter(all.iter().filter_map(|other| Compound::of(other)).filter(is_alike));
+    let columns = (0..value.parts.len()).map(|at| alike.iter().map(|other| other.parts[at]).collect()).collect();
+    alike.iter().any(|other| other.parts != value.parts).then_some((value, columns))
+}
+
 /// Joins the first and the last parts of a list, and counts the others.
 fn abridged_list(parts: &[&str], width: usize) -> String {
     let fitting = |parts: &mut dyn Iterator<Item = &&str>| {
@@ -212,11 +254,27 @@ mod tests {
     }
 
     #[test]
+    fn long_states_keep_the_field_that_differs_and_the_short_equal_ones() {
+        let state = |index| {
+            let (list, nested) = (Vec::from_iter(0..40), format!("Log {{ last: Id {{ term: 3, index: {index} }} }}"));
+            format!("Node {{ peers: {list:?}, core: Core {{ queue: {list:?}, log: {nested} }}, id: 1 }}")
+        };
+        let [one, other] = [7, 8].map(state);
+        let shown = |index| {
+            format!("Node {{ core: Core {{ log: Log {{ last: Id {{ term: 3, index: {index} }} }}, .. }}, id: 1, .. }}")
+        };
+        assert_eq!(contrasted_states(&[&one, &other], 120), [7, 8].map(shown));
+        assert_eq!(contrasted_states(&[&one, &other], 500), [one.clone(), other]);
+        assert_eq!(contrasted_states(&[&one, &one], 120)[0], abridged_state(&one, 120));
+    }
+
+    #[test]
     fn any_part_of_a_text_can_be_shortened_and_compared() {
         let text = r#"É { a: ['ü', '\''], b: {(1, ): "\\)"}, c: [[], [ ], [,]] } }"#;
         for (one, other) in text.char_indices().map(|(index, _)| text.split_at(index)) {
             for part in [one, other] {
                 assert!((0..60).all(|width| abridged_state(part, width).len() < 2 * text.len()));
+                assert!((0..60).all(|width| contrasted_states(&[text, part], width)[1].len() < 2 * text.len()));
                 assert!(differences(text, part).len() <= 3);
             }
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use super::{Denial, listed, minimal};
 use crate::engine::state_log::SMALL_CLUSTER_MAX;
-use crate::event::debug_text::abridged_state;
+use crate::event::debug_text::contrasted_states;
 use crate::judge::check::{Extent, Witness};
 use crate::judge::claim::Claim;
 use crate::judge::property::{BrokenProperty, Evaluated, Recovery};
@@ -91,9 +91,10 @@ impl NodeProperty {
             Some(bound) => format!("the property did not hold for {names} within {bound:?} of the heal"),
         };
         explanation += &denial.detail();
-        let state =
-            |node: &Running<'_>| (node.last_step.node, abridged_state(&(self.describe)(node.state), STATE_SHOWN));
-        let claim = Claim::OfStates { sentence: explanation, states: evidence.iter().map(state).collect() };
+        let states = Vec::from_iter(evidence.iter().map(|node| (self.describe)(node.state)));
+        let states = contrasted_states(&Vec::from_iter(states.iter().map(String::as_str)), STATE_SHOWN);
+        let states = evidence.iter().map(|node| node.last_step.node).zip(states).collect();
+        let claim = Claim::OfStates { sentence: explanation, states };
         // A liveness property is violated by what has not happened.
         let witnesses = evidence.iter().filter(|_| self.within.is_none()).map(|node| node.last_step).collect();
         BrokenProperty { property: self.name, claim, witnesses }
