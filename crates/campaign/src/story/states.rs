@@ -41,7 +41,7 @@ impl States {
             !self.last.is_empty() && (nodes.len() <= SMALL_CLUSTER_MAX || has_evidence(**node)) && !is_described(**node)
         };
         let shown = Vec::from_iter(nodes.iter().filter(is_shown).take(SMALL_CLUSTER_MAX));
-        let (known, states): (Vec<_>, Vec<_>) =
+        let (known, states): (Vec<&NodeId>, Vec<&str>) =
             shown.iter().filter_map(|node| Some((*node, self.last.get(node)?.as_str()))).unzip();
         let states = BTreeMap::from_iter(known.into_iter().zip(contrasted_states(&states, STATE_WIDTH)));
         let line = |node: &NodeId| {
