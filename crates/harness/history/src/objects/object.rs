@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use oracle::linearizability::{Answer, Contradiction, History, Verdict};
+use oracle::linearizability::{Answer, Contradiction, History, Recording, Verdict};
 
 use super::call::{Call, Refutation};
 use super::recorded::Recorded;
@@ -65,7 +65,7 @@ impl<M: Recorded> Object<M> {
     pub(super) fn judge(&self, before: Place) -> Judged {
         match M::shortcut(&self.calls) {
             Some(shortcut) => (shortcut.refute)(&self.calls, before).map_or(Judged::Linearizable, Judged::Refuted),
-            None if M::are_plainly_linearizable(&self.calls) => Judged::Linearizable,
+            None if M::are_plainly_linearizable(&self.calls) || self.recording().finds_order() => Judged::Linearizable,
             None => self.search(before).1,
         }
     }
@@ -76,6 +76,19 @@ impl<M: Recorded> Object<M> {
             Some(shortcut) => (shortcut.order)(&self.calls, before),
             None => Some(self.search(before).0.order()?.into_iter().map(|id| id as usize).collect()),
         }
+    }
+
+    fn recording(&self) -> Recording<M> {
+        let (mut recording, mut indices) = (Recording::default(), Vec::new());
+        for index in self.events.iter().copied() {
+            let call = &self.calls[index];
+            match (indices.get(index), &call.end) {
+                (None, _) => indices.push((!call.is_rejected()).then(|| recording.invoke(call.operation.clone()))),
+                (Some(Some(at)), Some((_, Answer::Returned(output)))) => recording.returned(*at, output.clone()),
+                (Some(_), _) => {}
+            }
+        }
+        recording
     }
 
     /// It leaves out the rejected operations. While they are open, they would explain wrong answers, and multiply the orders.
@@ -251,6 +264,7 @@ mod tests {
             let object = random_register(seed);
             let is_valid = matches!(object.search(Place::END).1, Judged::Linearizable);
             assert_eq!(Register::are_plainly_linearizable(&object.calls), is_valid, "seed {seed}");
+            assert_eq!(object.recording().finds_order(), is_valid, "seed {seed}");
             valid += u32::from(is_valid);
         }
         assert!((2_000..8_000).contains(&valid), "{valid}");

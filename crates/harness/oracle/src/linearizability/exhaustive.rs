@@ -6,7 +6,7 @@ use effort::effort;
 
 use super::model::{counter, lock, map, queue, register, set};
 use super::timeouts::{Draws, judges_timeouts};
-use super::{Answer, Contradiction, Counter, History, Lock, Map, Model, Queue, Register, Set, Verdict};
+use super::{Answer, Contradiction, Counter, History, Lock, Map, Model, Queue, Recording, Register, Set, Verdict};
 
 /// The number of operations in each history.
 const OPERATIONS: usize = 7;
@@ -101,6 +101,24 @@ fn compare<M: Model>(calls: &[Call<M>], draws: &mut Draws) -> bool {
     false
 }
 
+/// Asserts that a recording finds an order if and only if there is one. With short segments it may miss one.
+fn compare_recording<M: Model>(calls: &[Call<M>]) {
+    let kept: Vec<&Call<M>> = calls.iter().filter(|call| !matches!(call.end, Some((_, Answer::Rejected)))).collect();
+    let mut recording = Recording::<M>::default();
+    for now in 0..=OPERATIONS * 2 {
+        for (index, call) in kept.iter().enumerate() {
+            match &call.end {
+                _ if call.invoked == now => _ = recording.invoke(call.operation.clone()),
+                Some((at, Answer::Returned(output))) if *at == now => recording.returned(index, output.clone()),
+                _ => {}
+            }
+        }
+    }
+    let is_valid = is_explained(calls, usize::MAX);
+    assert_eq!(recording.finds_order(), is_valid, "{calls:#?}");
+    assert!(is_valid || !(1..4).any(|segment| recording.finds_order_by(segment)), "{calls:#?}");
+}
+
 /// Asserts that an order has each call that has returned, gives it its output, and respects real time.
 fn assert_is_order<M: Model>(calls: &[Call<M>], order: &[u64], now: usize) {
     let end = |id: u64| calls[id as usize].end.clone().filter(|(at, answer)| *at <= now && *answer != Answer::Unknown);
@@ -142,6 +160,7 @@ fn agrees<M: Model>(operation: impl Fn(&mut Draws) -> M::Operation) {
     let is_refused = |seed: &u64| {
         let mut draws = Draws { seed: *seed, count: 0 };
         let calls = random::<M>(&mut draws, &operation);
+        compare_recording(&calls);
         compare(&calls, &mut draws)
     };
     let refused = (0..seeds).filter(is_refused).count() as u64;

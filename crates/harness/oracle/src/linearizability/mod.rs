@@ -12,6 +12,7 @@
 //! | `checker` | the property, for a protocol whose clients use a model |
 //! | `final_answers` | after the heal, clients get answers |
 //! | `history` | the operations of one object |
+//! | `recording` | a fast proof for a history whose answers are all known |
 //! | `answer` | the end of an operation |
 //! | `order` | the order of effects, if the system reports it |
 //! | `search` | the search for an order |
@@ -35,6 +36,7 @@ mod final_answers;
 mod history;
 pub mod model;
 mod order;
+mod recording;
 mod search;
 #[cfg(test)]
 mod timeouts;
@@ -52,3 +54,4 @@ pub use model::queue::Queue;
 pub use model::register::Register;
 pub use model::set::Set;
 pub use model::{Model, Output};
+pub use recording::Recording;

@@ -414,6 +414,13 @@ impl<M: Model> Present<M> {
         self.guessed.iter_mut().for_each(|(at, _)| *at = place(*at));
     }
 
+    /// Returns this present for a search whose open steps begin at `first`.
+    pub(super) fn without_guesses_before(&self, first: usize) -> Present<M> {
+        let mut present = self.clone();
+        present.guessed.retain(|(at, _)| *at >= first);
+        present
+    }
+
     /// Returns the output of a step if it could have had several.
     pub(super) fn guess(&self, at: usize) -> Option<&M::Output> {
         let guess = self.guessed.binary_search_by_key(&at, |(guessed, _)| *guessed).ok()?;
