@@ -113,6 +113,7 @@ pub fn members() -> Builder<Node, Client, impl Checks<Kv>, AllReturn> {
     changing(store("kv/members"))
         .about("kv with changing members, and with logs that begin at a late index")
         .knob_octaves("first_index_bits", 1..=61)
+        .checker("read_quorum", ReadQuorum::default())
         .liveness("at_rest", FINAL_READS_BOUND, AtRest::default())
 }
 

@@ -1,6 +1,6 @@
 //! A lease rests on the promises of a quorum not to elect another leader (dissertation §6.4.1).
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sim::{Case, Checker, Fact, Flaw, Judgement, NodeId, Observed, Witness};
@@ -10,6 +10,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
 /// The rule that ensures `lease_exclusive`. A node that confirms a leader promises to support no other node in a later term for some
 /// time, unless a leader has nominated that node. A restart does not end the promise. A lease lasts only while a quorum is bound.
+/// A nomination frees all nodes, and can arrive at any later time. So it ends the leases of its leader's term.
 ///
 /// A broken promise does harm only if it decides an election before the lease ends. This checker finds the bug without an election.
 ///
@@ -22,8 +23,8 @@ pub struct LeasePromise {
     needed: usize,
     /// The last promise of each node.
     promises: ByNode<Option<Promise>>,
-    /// The nominated candidates, each after the term for which it may stand.
-    nominated: BTreeSet<(u64, NodeId)>,
+    /// The first nomination of each candidate, by the term for which it may stand.
+    nominated: BTreeMap<(u64, NodeId), Witness>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -55,7 +56,7 @@ impl<P: Replicated> Checker<P> for LeasePromise {
             LogFact::Confirmed { term, leader } => {
                 *self.promises.get_mut(observed.node) = Some(Promise { term, leader, given: here() });
             }
-            LogFact::Nominated { term, candidate } => _ = self.nominated.insert((term, candidate)),
+            LogFact::Nominated { term, candidate } => _ = self.nominated.entry((term, candidate)).or_insert_with(here),
             LogFact::PreVoted { term, candidate } => return self.judge_support("pre-vote", term, candidate, here()),
             LogFact::Cast { term, candidate } => return self.judge_support("vote", term, candidate, here()),
             LogFact::Leased { term } => return self.judge_lease(term, here()),
@@ -70,7 +71,7 @@ impl LeasePromise {
         let last = self.promises.get(here.node).and_then(Option::as_ref);
         let Some(promise) = last.filter(|promise| promise.term < term) else { return Judgement::Irrelevant };
         // A leader that stands again has given up its lease.
-        let is_allowed = candidate == promise.leader || self.nominated.contains(&(term, candidate));
+        let is_allowed = candidate == promise.leader || self.nominated.contains_key(&(term, candidate));
         let is_free = is_allowed || !self.binds(promise, here);
         Judgement::holds_if(is_free, || Flaw {
             explanation: format!(
@@ -85,6 +86,16 @@ impl LeasePromise {
     }
 
     fn judge_lease(&self, term: u64, here: Witness) -> Judgement {
+        let mut later = self.nominated.iter().rev().take_while(|((next, _), _)| *next > term);
+        if let Some(((_, candidate), nomination)) = later.find(|((next, _), _)| *next == term + 1) {
+            return Judgement::Violated(Box::new(Flaw {
+                explanation: format!(
+                    "{} holds a lease of term {term}, but it has asked {candidate} to stand for election, and {candidate} can win at any time",
+                    here.node
+                ),
+                witnesses: vec![*nomination, here],
+            }));
+        }
         let promises = || self.promises.values().flatten().filter(|promise| promise.term == term);
         let bound = promises().filter(|promise| self.binds(promise, here)).count();
         Judgement::holds_if(bound >= self.needed, || Flaw {
@@ -128,6 +139,13 @@ mod tests {
         accepts(checker(), "n2 confirms 1 n1\nn1 nominates 2 n3\nn2 casts 2 n3");
         let flaw = "n2 gives n2 its vote for term 2, but it confirmed n1 at 0.001s, whose lease relies on no such vote before 0.005s";
         refuses(checker(), "n2 confirms 1 n1\nn1 nominates 2 n3\nn2 casts 2 n2", flaw);
+    }
+
+    #[test]
+    fn nomination_ends_the_leases_of_its_term() {
+        let flaw = "n1 holds a lease of term 1, but it has asked n3 to stand for election, and n3 can win at any time";
+        refuses(checker(), "n1 nominates 2 n3\nn2 confirms 1 n1\nn1 leased 1", flaw);
+        accepts(checker(), "n1 nominates 2 n3\nn2 confirms 2 n3\nn3 leased 2");
     }
 
     #[test]
