@@ -179,13 +179,20 @@ impl Values {
     /// Returns the secrets in a text, in their order, and the longest first. They can overlap.
     pub(super) fn find(&self, text: &str) -> Vec<Found> {
         let (mut all, bytes) = (Vec::<Found>::new(), if self.forms.is_empty() { &[] } else { text.as_bytes() });
+        // The end of the last match of each form at each shift. A long match has many anchors, and one of them is enough.
+        let mut ends = BTreeMap::new();
         for (at, window) in bytes.windows(ANCHOR_LEN).enumerate() {
             for (form, anchor) in self.anchors.get(window).into_iter().flatten().copied() {
+                let known_end = ends.entry((form, at.wrapping_sub(anchor))).or_insert(0);
+                if at < *known_end {
+                    continue;
+                }
                 let secret = self.forms[form].text.as_bytes();
                 let before = bytes[..at].iter().rev().zip(secret[..anchor].iter().rev()).take_while(|(a, b)| a == b);
                 let after = bytes[at..].iter().zip(&secret[anchor..]).take_while(|(a, b)| a == b);
                 let start = text.ceil_char_boundary(at - before.count());
                 let end = text.floor_char_boundary(at + after.count()).max(start);
+                *known_end = end;
                 all.extend(self.judged(text, start..end, form, anchor + start - at));
             }
         }
