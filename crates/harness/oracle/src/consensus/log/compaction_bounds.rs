@@ -9,7 +9,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::model::end::End;
 
 /// A snapshot lies between the previous one and the commit index. The node removes only
-/// entries that the snapshot covers, and keeps the later ones.
+/// entries that the snapshot covers, and keeps the later ones. If the snapshot has replaced its log, it keeps none.
 #[derive(Clone, Debug, Default)]
 pub struct CompactionBounds {
     nodes: ByNode<Node>,
@@ -57,7 +57,7 @@ impl Node {
             Some(format!("its commit index is {}", self.committed))
         } else if removed > snapshot {
             Some(format!("it removed the entries through {removed}"))
-        } else if last < self.log.last() {
+        } else if last != self.log.last() {
             Some(format!("its log now ends at entry {last}, expected entry {}", self.log.last()))
         } else {
             None
@@ -84,6 +84,7 @@ mod tests {
             ("n1 compacts 3 0 3", "3, but its commit index is 2"),
             ("n1 compacts 1 2 3", "1, but it removed the entries through 2"),
             ("n1 compacts 2 2 2", "2, but its log now ends at entry 2, expected entry 3"),
+            ("n1 truncates 3\nn1 compacts 2 2 3", "2, but its log now ends at entry 3, expected entry 2"),
         ] {
             let flaw = format!("n1 has a snapshot through entry {flaw}");
             refuses(CompactionBounds::default(), &format!("{LOG}\n{lines}"), &flaw);
