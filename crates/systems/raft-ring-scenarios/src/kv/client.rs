@@ -41,7 +41,16 @@ impl<M: Peer> Workload for Requests<M> {
     type Protocol = Kv<M>;
 
     fn operation(id: OperationId, io: &Io<'_, Kv<M>>) -> Operation {
-        Map::operation(id, io)
+        let operation = Map::operation(id, io);
+        let is_read =
+            sample::below(io.operation_draw(id, "read"), 100) < io.find_knob("extra_reads_percent").unwrap_or(0);
+        if is_read { Operation { action: Action::Get, ..operation } } else { operation }
+    }
+
+    /// With the knob `spread_reads`, each read goes to any node, as behind a load balancer. Otherwise writes keep a client with the leader.
+    fn node(&mut self, _: OperationId, operation: &Operation, known: Option<NodeId>, io: &mut Io<'_, Kv<M>>) -> NodeId {
+        let is_spread = operation.action == Action::Get && io.find_knob("spread_reads") == Some(1) && !io.is_healed();
+        known.filter(|_| !is_spread).unwrap_or_else(|| adapters::any_node(io.draw("target"), io))
     }
 
     /// Opens a session first. A repeated request stays in its session, because another one would carry it out again.

@@ -131,6 +131,10 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
 fn store(name: &str) -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
     judged(cluster::<Node, Client>(name).checker("read_floor", ReadFloor::default()))
         .about("a key-value store on raft; clients write, read, time out and retry")
+        .knob("extra_reads_percent", 0..=90)
+        .knob("spread_reads", 0..=1)
+        // Transfers at proposals alone would spare idle leaders, and those that no client reaches.
+        .knob_octaves("heartbeats_per_transfer", 2..=256)
         .goals(&["read_without_entry", "read_by_follower"])
         // Commands are short and few: 2 seeds in 1000 of `kv/members` overload a leader.
         .rare_goal("overloaded", 10_000)

@@ -5,7 +5,7 @@ use oracle::consensus::{self, AtRest, Replicated};
 use raft::{Members, NodeId};
 use sim::{AllReturn, Checks, DurableMajority, FaultKind, Process};
 
-use super::{Client, Log, Node, PROGRESS_BOUND, cluster, core_checks};
+use super::{Client, Log, Node, PROGRESS_BOUND, cluster, core_checks, with_frequent_snapshots};
 
 /// Returns the scenario `raft/members`.
 pub fn scenario() -> Builder<Node, Client, impl Checks<Log>, AllReturn> {
@@ -25,7 +25,7 @@ where
     C: Process<Protocol = N::Protocol>,
     K: Checks<N::Protocol>,
 {
-    cluster
+    with_frequent_snapshots(cluster)
         .nodes(2..=6)
         .knob("founders", 1..=6)
         // Removed nodes keep running here. Without PreVote they may never get back in: see `Config::pre_vote`.

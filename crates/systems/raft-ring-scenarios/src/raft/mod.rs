@@ -28,7 +28,7 @@ use std::time::Duration;
 
 use campaign::{BoxedBuilder, Builder, Scenario, boxed};
 use oracle::consensus::{self, Backtracking, CompactionBounds, DeclaredLimits, Integrity, Replicated, SnapshotContent};
-use sim::{Case, Checks, DurableMajority, Process, Property, Steady};
+use sim::{Case, Checks, DurableMajority, Process, Property, Steady, Survival};
 
 use crate::replicated::{self, Indices, PROGRESS_BOUND};
 
@@ -80,15 +80,25 @@ pub fn scenario_on<N: Process<Protocol = Log>>() -> Builder<N, Client, impl Chec
 
 /// Returns the scenario `raft/bursts`.
 pub fn bursts() -> BoxedBuilder<Node, Client> {
-    boxed(judged::<Node>("raft/bursts"))
+    boxed(with_frequent_snapshots(judged::<Node>("raft/bursts")))
         .about(
             "raft with group commit: a leader collects proposals while its disk is busy, and passes them as one input",
         )
         .knob_octaves("burst_max", 2..=64)
-        // With frequent snapshots, one can end within the uncommitted burst of a deposed leader, or arrive after later entries.
-        .knob_octaves("compact_every", 2..=2_048)
-        .knob_octaves("trailing_entries", 0..=32)
         .goals(&["burst", "burst_refused"])
+}
+
+/// Lets most runs compact their logs often, and keep few entries.
+///
+/// A snapshot can then end within the uncommitted entries of a deposed leader or within a change of members, or arrive after later entries.
+fn with_frequent_snapshots<N, C, K, S>(cluster: Builder<N, C, K, S>) -> Builder<N, C, K, S>
+where
+    N: Process,
+    C: Process<Protocol = N::Protocol>,
+    K: Checks<N::Protocol>,
+    S: Survival<N::Protocol>,
+{
+    cluster.knob_octaves("compact_every", 2..=512).knob_octaves("trailing_entries", 0..=32).triggers(&["snapshotted"])
 }
 
 fn judged<N: Process<Protocol = Log>>(name: &str) -> Builder<N, Client, impl Checks<Log> + use<N>, DurableMajority> {

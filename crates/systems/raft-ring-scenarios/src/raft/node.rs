@@ -59,6 +59,9 @@ const WAITING_MAX: usize = 256;
 /// keep the log full, each command is appended fifty times, and a large one never fits.
 const REFUSED_MAX: u32 = 4_096;
 
+/// The mean number of proposals between two transfers of the leadership.
+const PROPOSALS_PER_TRANSFER: u64 = 32;
+
 /// The client behind a command.
 #[derive(Clone, Copy)]
 struct Proposer {
@@ -124,6 +127,10 @@ where
             self.step(renewal, &[], io);
         }
         self.step(Input::Deadline, &[], io);
+        let period = io.find_knob("heartbeats_per_transfer");
+        if let Some(transfer) = period.and_then(|period| operator::transfer(&self.raft, period, io)) {
+            self.step(transfer, &[], io);
+        }
         if let Some(change) = operator::change(&self.raft, io) {
             self.step(change, &[], io);
         }
@@ -182,7 +189,7 @@ where
             // The core replies within the step, so all proposals can share the id 0.
             self.step(Input::Propose { request: RequestId(0), command }, &[proposer], io);
         }
-        if let Some(transfer) = operator::transfer(&self.raft, io) {
+        if let Some(transfer) = operator::transfer(&self.raft, PROPOSALS_PER_TRANSFER, io) {
             self.step(transfer, &[], io);
         }
     }
