@@ -1,7 +1,7 @@
 //! A fast proof that a recorded history is linearizable.
 //!
 //! A [`History`](super::History) must keep each state that a later answer could need. In a recording all answers are known, and one
-//! order is enough. The search here extends a single order by one segment at a time, so its time grows with the number of operations.
+//! order is enough. The search here extends a single order by one segment at a time, so its time is linear if the state stays small.
 
 use std::ops::Range;
 
@@ -17,11 +17,14 @@ const VISITS_MAX: u64 = 200_000;
 /// The number of operations after which a lost one is no longer tried. Each of them makes a visit slower.
 const LOST_AGE_MAX: usize = 256;
 
+/// The most segments that an attempt searches.
+const BACK_MAX: usize = 16;
+
 /// The attempts at a segment: the number of segments that each one searches, and whether it uses lost operations.
 ///
 /// A lost write can repair a wrong order of other operations. It is then missing when a later answer needs it, so it comes last.
 const ATTEMPTS: [(usize, Lost); 6] =
-    [(1, Lost::Unused), (2, Lost::Unused), (1, Lost::Used), (2, Lost::Used), (4, Lost::Used), (16, Lost::Used)];
+    [(1, Lost::Unused), (2, Lost::Unused), (1, Lost::Used), (2, Lost::Used), (4, Lost::Used), (BACK_MAX, Lost::Used)];
 
 /// Whether operations without an answer may take effect.
 #[derive(Clone, Copy)]
@@ -75,6 +78,7 @@ impl<M: Model> Recording<M> {
             let Some((index, next)) = ATTEMPTS.into_iter().find_map(attempt) else { return false };
             starts.truncate(index + 1);
             starts.push((last, next));
+            starts.drain(..starts.len().saturating_sub(BACK_MAX));
         }
         true
     }
@@ -93,9 +97,9 @@ impl<M: Model> Recording<M> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::model::{counter, register};
+    use super::super::model::{counter, queue, register};
     use super::super::timeouts::Draws;
-    use super::super::{Counter, Register};
+    use super::super::{Counter, Output, Queue, Register};
     use super::*;
 
     #[test]
@@ -112,6 +116,26 @@ mod tests {
                 assert_eq!(recording.finds_order(), is_valid, "distance {distance}");
             }
         }
+    }
+
+    /// Only the lost pop can have taken 1, and it began after 3 was pushed. So the queue was never empty.
+    #[test]
+    fn an_old_lost_pop_still_follows_the_pushes_before_it() {
+        use queue::Operation::{Pop, Push};
+
+        let mut recording = Recording::<Queue<usize>>::default();
+        let push = |recording: &mut Recording<Queue<usize>>, value| {
+            let index = recording.invoke(Push(value));
+            recording.returned(index, Output::Done);
+        };
+        (1..=2).for_each(|value| push(&mut recording, value));
+        let (fast, slow) = (recording.invoke(Pop), recording.invoke(Pop));
+        push(&mut recording, 3);
+        recording.invoke(Pop);
+        recording.returned(fast, Output::Found(Some(2)));
+        (4..2 * LOST_AGE_MAX).for_each(|value| push(&mut recording, value));
+        recording.returned(slow, Output::Found(None));
+        assert!(!recording.finds_order());
     }
 
     #[test]
