@@ -31,8 +31,8 @@ or if no rule's mutant lists one of the safety properties.
 A mutant counts as found by this *default campaign* if its median is at most 1.3 million events. On an AMD EPYC, `cargo xtask fuzz SCENARIO --events 1300000 --jobs 1` takes
 0.9 to 2.3 CPU seconds in the scenarios of `raft`, `kv` and `ring`, and 3.4 in `store`. The bases differ widely, so a single campaign can miss such a mutant.
 
-`cargo xtask fuzz` runs fewer scenarios, so each gets about 3 million events on two cores of an Intel Xeon. With the bases 101 to 105, it finds each of the hard mutants below five times.
-We improved checkers and workloads with these mutants at hand. Their rows in the results are older than that.
+`cargo xtask fuzz` runs fewer scenarios, so each gets about 3 million events on two cores of an Intel Xeon. Five such campaigns, with the bases 101 to 105, all find each mutant below.
+We improved checkers and workloads with these mutants at hand. The rows of K15, K17 and P107 in the results are older than that.
 
 | mutant | median events in the failing scenario | most |
 |---|--:|--:|
@@ -53,9 +53,9 @@ These mutants are model-chosen, and many imitate published bugs.
 
 - Each mutant runs in five campaigns, with the bases 1 to 5. It counts as *found* if every campaign violates one of its expected
   properties within 20 million events. The totals leave out mutants that no scenario can show.
-- A hash of the id *holds out* a third of the mutants. We tune workloads and checkers only on the others, except for [the hard mutants above](#safety-rules).
+- A hash of the id *holds out* a third of the mutants. We tune workloads and checkers only on the others, except for [the five mutants above](#safety-rules) and the four misses below.
 - U01 to U20 imitate fixed bugs of etcd's Raft, openraft and HashiCorp's Raft, and were chosen before any was tried. With the base 1 and 3 s for each scenario of Raft,
-  the first campaign found **16 of these 20**. It missed U01, U03, U04 and U17. The table below does not count them, nor K30 and K31.
+  the first campaign found **16 of these 20**. It missed U01, U03, U04 and U17. `read_quorum` now finds U01 within a few dozen seeds. The table below does not count them, nor K30 and K31.
 - The *control* runs the sources without a mutant, to detect false alarms. Each scenario runs ten times the median number of seeds of the
   slowest mutant that was measured with it.
 - Each row of the results names its commit.

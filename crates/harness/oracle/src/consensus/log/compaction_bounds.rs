@@ -57,8 +57,8 @@ impl Node {
             Some(format!("its commit index is {}", self.committed))
         } else if removed > snapshot {
             Some(format!("it removed the entries through {removed}"))
-        } else if last != self.log.last() {
-            Some(format!("its log now ends at entry {last}, expected entry {}", self.log.last()))
+        } else if !(self.log.last()..=self.log.last().max(snapshot)).contains(&last) {
+            Some(format!("its log now ends at entry {last}, expected entry {}", self.log.last().max(snapshot)))
         } else {
             None
         }

@@ -10,7 +10,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
 /// The rule that ensures `lease_exclusive`. A node that confirms a leader promises to support no other node in a later term for some
 /// time, unless a leader has nominated that node. A restart does not end the promise. A lease lasts only while a quorum is bound.
-/// A nomination frees all nodes, and can arrive at any later time. So it ends the leases of its leader's term.
+/// All nodes may support a nominee, and the nomination can arrive at any later time. So it ends the leases of its leader's term.
 ///
 /// A broken promise does harm only if it decides an election before the lease ends. This checker finds the bug without an election.
 ///

@@ -31,6 +31,8 @@ struct Term {
     leader: NodeId,
     /// The last confirmation of each node.
     confirmed: ByNode<Option<Witness>>,
+    /// The step in which the leader stepped down, or booted again.
+    ended: Option<u64>,
 }
 
 impl<P: Replicated> Checker<P> for ReadQuorum {
@@ -40,12 +42,16 @@ impl<P: Replicated> Checker<P> for ReadQuorum {
 
     #[inline(always)]
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {
+        if observed.is_boot() {
+            self.depose(observed.node, observed.event);
+        }
         let Some(fact) = log_fact(observed) else { return Judgement::Irrelevant };
         let (node, here) = (observed.node, || observed.witness(fact.subject()));
         match *fact {
             LogFact::Elected { term } => {
-                _ = self.terms.insert(term, Term { leader: node, confirmed: ByNode::default() })
+                _ = self.terms.insert(term, Term { leader: node, confirmed: ByNode::default(), ended: None })
             }
+            LogFact::Deposed { .. } => self.depose(node, observed.event),
             LogFact::Adopted { voters, .. } => self.adopted.get_mut(node).push((here(), voters)),
             LogFact::ReadAsked { read } => _ = self.asked.insert((node, read), here()),
             LogFact::Confirmed { term, leader } => {
@@ -64,21 +70,32 @@ impl<P: Replicated> Checker<P> for ReadQuorum {
 }
 
 impl ReadQuorum {
+    fn depose(&mut self, node: NodeId, event: u64) {
+        if let Some(term) = self.terms.values_mut().rfind(|term| term.leader == node) {
+            term.ended.get_or_insert(event);
+        }
+    }
+
+    /// Returns the terms whose leaders were in office at an event or later. An earlier leader may have been a quorum by itself.
+    fn terms_since(&self, first: Witness) -> impl DoubleEndedIterator<Item = &Term> {
+        self.terms.values().filter(move |term| term.ended.is_none_or(|ended| ended >= first.event))
+    }
+
     fn judge(&mut self, read: u64, here: Witness) -> Judgement {
         let Some(asked) = self.asked.remove(&(here.node, read)) else { return Judgement::Irrelevant };
         let is_confirmed = |term: &Term| {
             let support = term.support_since(asked);
             self.voters_since(term.leader, asked).any(|(_, voters)| voters.without_majority(support).is_none())
         };
-        Judgement::holds_if(self.terms.values().rev().any(is_confirmed), || self.flaw(read, asked, here))
+        Judgement::holds_if(self.terms_since(asked).rev().any(is_confirmed), || self.flaw(read, asked, here))
     }
 
     /// Explains the failure by the leader with the most confirmations. Among equal ones, it prefers the answering node.
     fn flaw(&self, read: u64, asked: Witness, here: Witness) -> Flaw {
         let node = here.node;
         let rank = |term: &&Term| (term.support_since(asked).len(), term.leader == node);
-        let Some(term) = self.terms.values().max_by_key(rank) else {
-            let explanation = format!("{node} answers read {read}, but no leader was elected");
+        let Some(term) = self.terms_since(asked).max_by_key(rank) else {
+            let explanation = format!("{node} answers read {read}, but no node has led since the read arrived");
             return Flaw { explanation, witnesses: vec![asked, here] };
         };
         let (leader, support) = (term.leader, term.support_since(asked));
@@ -155,6 +172,14 @@ mod tests {
         let story = |lines| format!("n1 elected 1\nn1 adopts n1\n{lines}\nn1 serves 7");
         accepts(ReadQuorum::default(), &story("n1 asked 7\nn1 adopts n1 n2"));
         refuses(ReadQuorum::default(), &story("n1 adopts n1 n2\nn1 asked 7"), &flaw("[n1, n2]", "[n1]"));
+    }
+
+    #[test]
+    fn a_former_leader_confirms_nothing() {
+        for end in ["n2 deposed 1", "n2 crashes\nn2 boots"] {
+            let story = format!("n2 elected 1\nn2 adopts n2\n{end}\nn1 elected 2\nn1 asked 7\nn1 serves 7");
+            refuses(ReadQuorum::default(), &story, &flaw("[n1, n2, n3]", "[n1]"));
+        }
     }
 
     #[test]
