@@ -5,7 +5,7 @@ use std::sync::Arc;
 use raft::{Body, Entry, Index, Position, QuestionId, Term};
 use sim::content_hash;
 
-use crate::replicated::{Damage, HEADER, Peer};
+use crate::replicated::{Damage, HEADER, Origin, Peer};
 
 impl Peer for raft::Message {
     /// Returns a hash of the kind and the identifying fields, such as "append, term 3, previous 41". Entries and commit
@@ -44,6 +44,42 @@ impl Peer for raft::Message {
             0 => raft::Message { term: Term(damage.flipped(term.0)), body },
             _ => raft::Message { term, body: damaged_body(body, damage) },
         }
+    }
+
+    fn counted_from(mut self, origin: Origin) -> raft::Message {
+        let term = |term: &mut Term| term.0 = origin.stated_term(*term);
+        let index = |index: &mut Index| index.0 = origin.stated(*index);
+        let position = |position: &mut Position| {
+            term(&mut position.term);
+            index(&mut position.index);
+        };
+        term(&mut self.term);
+        match &mut self.body {
+            Body::PreVoteRequest { last }
+            | Body::VoteRequest { last, .. }
+            | Body::PartWanted { last, .. }
+            | Body::TimeoutNow { last } => position(last),
+            Body::SnapshotPart(part) => position(&mut part.last),
+            Body::Append { previous, entries, commit } => {
+                position(previous);
+                index(commit);
+                for entry in Arc::make_mut(entries) {
+                    term(&mut entry.term);
+                    index(&mut entry.index);
+                }
+            }
+            Body::AppendRejected { previous, hint } => {
+                index(previous);
+                position(hint);
+            }
+            Body::AppendAccepted { matched: at } | Body::ReadIndexReply { index: at, .. } => index(at),
+            Body::PreVoteReply { .. }
+            | Body::VoteReply { .. }
+            | Body::Confirm { .. }
+            | Body::Confirmed { .. }
+            | Body::ReadIndexRequest { .. } => {}
+        }
+        self
     }
 }
 

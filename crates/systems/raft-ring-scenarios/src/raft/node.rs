@@ -11,9 +11,9 @@ use sim::{DiskError, Epoch, Io, NodeId, Process, Protocol, Refusal, Request, Sta
 
 use super::record::Described;
 use super::reporter::Reporter;
-use super::settings::{Origin, config, first_state, raft_id, sim_id};
+use super::settings::{config, first_state, raft_id, sim_id};
 use super::{Packet, operator};
-use crate::replicated::{Answer, Command, Journal, Machine, Message, snapshot};
+use crate::replicated::{Answer, Command, Journal, Machine, Message, Origin, snapshot};
 
 /// A node of protocol `P`: the core, its journal, and the state machine `M`.
 pub struct Replica<P, M> {
@@ -141,11 +141,12 @@ where
     }
 
     fn status(&self) -> Option<Status> {
-        let term = self.raft.term().0;
+        let term = self.origin.stated_term(self.raft.term());
         let indices = [self.raft.last_position().index, self.raft.durable_index(), self.raft.commit_index()];
         let [last, durable, committed] = indices.map(|index| self.origin.stated(index));
         let epoch = if self.raft.role() == Role::Leader { Epoch::Leads(term) } else { Epoch::Follows(term) };
-        let text = format!("{last} entries, {durable} durable, {committed} committed");
+        let mut text = format!("{last} entries, {durable} durable, {committed} committed");
+        text.extend(self.reporter.changing_voters(&self.raft).map(|voters| format!(", voters {voters:?}")));
         Some(Status { text, epoch: Some(epoch) })
     }
 
@@ -256,7 +257,7 @@ where
         match effect {
             // A candidate votes for itself. The core counts that vote, and sends its requests, after this write.
             Effect::RoleChanged { role: Role::Candidate, term, .. } => {
-                io.when_durable(written, LogFact::Voted { term: term.0, candidate: io.id() });
+                io.when_durable(written, LogFact::Voted { term: self.origin.stated_term(term), candidate: io.id() });
             }
             Effect::RoleChanged { .. } => {}
             Effect::Send { to, message, after } => self.send(sim_id(to), message, after, io),
@@ -280,7 +281,7 @@ where
     fn send(&mut self, to: NodeId, message: raft::Message, after: Option<WriteId>, io: &mut Io<'_, P>) {
         let wait = after.and_then(|write| self.journal.request(write));
         self.reporter.sent(to, &message, wait, io);
-        io.send_after(wait, to, Message::Peer(message).into());
+        io.send_after(wait, to, Packet::from(Message::Peer(message)).with_origin(self.origin));
     }
 
     fn apply(&mut self, entry: &raft::Entry, io: &mut Io<'_, P>) {

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use raft::{Entry, HardState, Index, NodeId, Payload, Position, Record, Snapshot, Term};
 
 use super::members;
-use super::settings::Origin;
-use crate::replicated::Stored;
+use crate::replicated::{Origin, Stored};
 
 impl Stored for Record {
     fn encode(&self, bytes: &mut Vec<u8>) {
@@ -32,9 +31,9 @@ pub(super) struct Described<'a> {
 impl fmt::Display for Described<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let index = |index| self.origin.stated(index);
-        let state = |HardState { term, voted_for }: &HardState| match voted_for {
-            Some(candidate) => format!("term {term} with a vote for {candidate}"),
-            None => format!("term {term} without a vote"),
+        let state = |HardState { term, voted_for }: &HardState| match (self.origin.stated_term(*term), voted_for) {
+            (term, Some(candidate)) => format!("term {term} with a vote for {candidate}"),
+            (term, None) => format!("term {term} without a vote"),
         };
         let are_entries = |one: &Record, next: &Record| matches!((one, next), (Record::Append(_), Record::Append(_)));
         let parts = self.records.chunk_by(are_entries).map(|part| match &part[0] {

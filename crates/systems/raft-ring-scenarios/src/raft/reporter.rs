@@ -8,8 +8,8 @@ use oracle::consensus::{Entry, Limit, LogFact, Voters, Work, prefix};
 use raft::{Body, Effect, FollowerStatus, Input, Members, Message, Mode, Payload, Raft, Record, Recovered, Role};
 use sim::{Io, NodeId, Protocol, Request, content_hash};
 
-use super::settings::{Origin, founders, sim_id};
-use crate::replicated::{Command, snapshot};
+use super::settings::{founders, sim_id};
+use crate::replicated::{Command, Origin, snapshot};
 
 /// Reports one life of a node. Each step calls the methods in their order here.
 pub(super) struct Reporter {
@@ -59,7 +59,7 @@ impl Reporter {
             io.fact(LogFact::Configured { index: 0, term: 0, voters: Voters::new(founders, []) });
         }
         let origin = Origin::new(io);
-        let (term, vote) = (recovered.hard_state.term.0, recovered.hard_state.voted_for.map(sim_id));
+        let (term, vote) = (origin.stated_term(recovered.hard_state.term), recovered.hard_state.voted_for.map(sim_id));
         let covered = recovered.snapshot.iter().flat_map(|found| snapshot::decode(&found.state).0);
         let stated =
             LogState::restart(term, vote, covered.chain(recovered.log.iter().map(|entry| origin.entry(entry))), io);
@@ -87,10 +87,15 @@ impl Reporter {
         self.stated.log()
     }
 
+    /// Returns the voters of the core, if they can change in this run.
+    pub(super) fn changing_voters(&self, raft: &Raft) -> Option<Voters> {
+        (self.membership == Membership::Changing).then(|| voters_of(raft.members()))
+    }
+
     /// Reports an input, before the core gets it.
     pub(super) fn input(&mut self, raft: &Raft, input: &Input, io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
         if raft.has_lease(io.now().as_duration()) {
-            io.fact(LogFact::Leased { term: raft.term().0 });
+            io.fact(LogFact::Leased { term: self.origin.stated_term(raft.term()) });
         }
         match input {
             Input::Propose { command, .. } if raft.role() == Role::Leader => io.fact(proposed(command)),
@@ -109,10 +114,10 @@ impl Reporter {
     /// Reports the term and role changes. They come before changes to the log: a leader steps down first, and removes
     /// entries as a follower.
     pub(super) fn roles(&mut self, raft: &Raft, effects: &[Effect], io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
-        self.stated.enter(raft.term().0, raft.voted_for().map(sim_id), io);
+        self.stated.enter(self.origin.stated_term(raft.term()), raft.voted_for().map(sim_id), io);
         for effect in effects {
             let Effect::RoleChanged { role, term, .. } = effect else { continue };
-            self.stated.lead((*role == Role::Leader).then_some(term.0), io);
+            self.stated.lead((*role == Role::Leader).then_some(self.origin.stated_term(*term)), io);
             match (self.candidacy, role) {
                 (_, Role::Leader) if !raft.members().outgoing().is_empty() => io.reached("change_inherited"),
                 (Candidacy::Won, _) if !raft.members().voters().contains(&raft.id()) => io.reached("leader_removed"),
@@ -202,7 +207,7 @@ impl Reporter {
         wait: Option<Request>,
         io: &mut Io<'_, impl Protocol<Fact = LogFact>>,
     ) {
-        let term = message.term.0;
+        let term = self.origin.stated_term(message.term);
         self.stated.show(term, wait, io);
         match &message.body {
             Body::VoteReply { granted: true } => io.when_durable(wait, LogFact::Voted { term, candidate: to }),
@@ -245,8 +250,8 @@ impl Reporter {
     }
 
     fn voters(&self, raft: &Raft, io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
-        if self.membership == Membership::Changing {
-            io.fact(LogFact::Adopted { voters: voters_of(raft.members()), applied: None });
+        if let Some(voters) = self.changing_voters(raft) {
+            io.fact(LogFact::Adopted { voters, applied: None });
         }
     }
 }

@@ -6,41 +6,47 @@ use oracle::consensus::Entry;
 use raft::{Config, Index, Members, Position, Recovered, Snapshot, Term};
 use sim::{Io, NodeId, Protocol, content_hash};
 
-use crate::replicated::{Machine, node, number, snapshot};
+use crate::replicated::{Machine, Origin, node, number, snapshot};
 
-/// The index before the first entry of a run. Facts count entries from 1, and the core counts them from here.
-#[derive(Clone, Copy)]
-pub(super) struct Origin(u64);
-
+/// Converts between the numbers of the core and those of facts. A number of the core below the origin becomes 0.
 impl Origin {
     pub(super) fn new(io: &Io<'_, impl Protocol>) -> Origin {
-        Origin((1 << io.knob("first_index_bits")) - 2)
+        let [term, index] = ["first_term_bits", "first_index_bits"].map(|knob| (1 << io.knob(knob)) - 2);
+        // The snapshot before a late index needs a term.
+        Origin { term: term.max(u64::from(index > 0)), index }
     }
 
-    /// Returns an index of the core as an index of facts. A match index of 0 stays 0.
+    /// Returns an index of the core as an index of facts.
     pub(super) fn stated(self, index: Index) -> u64 {
-        index.0.saturating_sub(self.0)
+        index.0.saturating_sub(self.index)
+    }
+
+    /// Returns a term of the core as a term of facts.
+    pub(super) fn stated_term(self, term: Term) -> u64 {
+        term.0.saturating_sub(self.term)
     }
 
     /// Returns an index of facts as an index of the core.
     pub(super) fn core(self, index: u64) -> Index {
-        Index(self.0 + index)
+        Index(self.index + index)
     }
 
     pub(super) fn entry(self, entry: &raft::Entry) -> Entry {
-        Entry { index: self.stated(entry.index), term: entry.term.0, payload: content_hash(&entry.payload) }
+        Entry {
+            index: self.stated(entry.index),
+            term: self.stated_term(entry.term),
+            payload: content_hash(&entry.payload),
+        }
     }
 }
 
 /// Returns the state of a node with an empty disk. A log with a late origin begins with a snapshot of an empty machine.
 pub(super) fn first_state<M: Machine>(io: &Io<'_, impl Protocol>) -> Recovered {
-    let mut state = Recovered::default();
-    state.hard_state.term = Term((1 << io.knob("first_term_bits")) - 2);
-    let index = Origin::new(io).core(0);
-    if index > Index(0) {
-        state.hard_state.term = state.hard_state.term.max(Term(1));
+    let (mut state, Origin { term, index }) = (Recovered::default(), Origin::new(io));
+    state.hard_state.term = Term(term);
+    if index > 0 {
         state.snapshot = Some(Snapshot {
-            last: Position { term: state.hard_state.term, index },
+            last: Position { term: Term(term), index: Index(index) },
             members: Arc::new(Members::new(founders(io), Vec::new()).expect("the founders differ")),
             state: snapshot::encode(&[], &M::default()),
         });

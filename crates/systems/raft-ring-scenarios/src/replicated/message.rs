@@ -6,7 +6,7 @@ use std::hash::Hash;
 use serde::Serialize;
 use sim::{Channel, Payload, content_hash};
 
-use super::{Command, Output};
+use super::{Command, Origin, Output};
 
 /// The message type of a core.
 pub trait Peer: Clone + fmt::Display + Hash + Send + 'static {
@@ -21,6 +21,11 @@ pub trait Peer: Clone + fmt::Display + Hash + Send + 'static {
 
     /// Returns the message with one changed field.
     fn damaged(self, damage: Damage) -> Self;
+
+    /// Returns the message with its terms and indices counted from an origin. Only a core that begins at one needs this.
+    fn counted_from(self, _: Origin) -> Self {
+        self
+    }
 }
 
 /// A random choice of damage.

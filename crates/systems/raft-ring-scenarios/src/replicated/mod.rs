@@ -8,6 +8,7 @@
 //! | here | the vocabulary, the cluster and its faults |
 //! | `machine`, `snapshot` | state machines, and the content of their snapshots |
 //! | `message`, `packet` | messages, and their checksum |
+//! | `origin` | the first term and index of a run |
 //! | `journal` | the records of a core on disk |
 //! | `client` | the workload of the clients |
 //! | `server`, `host` | a node for any core, and its services to the core |
@@ -17,6 +18,7 @@ mod host;
 mod journal;
 mod machine;
 mod message;
+mod origin;
 mod packet;
 mod server;
 pub mod snapshot;
@@ -38,6 +40,7 @@ pub use journal::Stored;
 pub use machine::{Command, Indices, Machine, Output};
 pub(crate) use message::HEADER;
 pub use message::{Answer, Damage, Message, Peer, encoded_size};
+pub use origin::Origin;
 pub use packet::Packet;
 pub use server::{Core, Input, Server};
 

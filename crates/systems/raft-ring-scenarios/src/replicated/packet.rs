@@ -7,7 +7,7 @@ use std::hash::{Hash, Hasher};
 
 use sim::{Channel, Payload, content_hash};
 
-use super::{Damage, Message, Output, Peer};
+use super::{Damage, Message, Origin, Output, Peer};
 
 /// A message, and the checksum of its original content.
 #[derive(Clone)]
@@ -16,15 +16,23 @@ pub struct Packet<O, M> {
     /// The checksum computed by the sender. `None` while the message is unchanged: the receiver would compute the same
     /// one, and this takes time.
     checksum: Option<u64>,
+    /// It changes only the text.
+    origin: Origin,
 }
 
 impl<O, M> From<Message<O, M>> for Packet<O, M> {
     fn from(message: Message<O, M>) -> Packet<O, M> {
-        Packet { message, checksum: None }
+        Packet { message, checksum: None, origin: Origin::default() }
     }
 }
 
 impl<O: Output, M: Peer> Packet<O, M> {
+    /// Lets its text count from an origin.
+    #[must_use]
+    pub fn with_origin(self, origin: Origin) -> Packet<O, M> {
+        Packet { origin, ..self }
+    }
+
     /// Returns the message if it is undamaged.
     pub fn open(self) -> Option<Message<O, M>> {
         self.is_whole().then_some(self.message)
@@ -53,7 +61,10 @@ impl<O: Output, M: Peer> Hash for Packet<O, M> {
 impl<O: Output, M: Peer> fmt::Debug for Packet<O, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let damaged = if self.is_whole() { "" } else { " (damaged)" };
-        write!(f, "{:?}{damaged}", self.message)
+        match &self.message {
+            Message::Peer(message) => write!(f, "{}{damaged}", message.clone().counted_from(self.origin)),
+            message => write!(f, "{message:?}{damaged}"),
+        }
     }
 }
 
@@ -71,6 +82,6 @@ impl<O: Output, M: Peer> Payload for Packet<O, M> {
     /// Changes one field of the message, and keeps the original checksum.
     fn corrupted(&self, draw: u64) -> Option<Packet<O, M>> {
         let checksum = Some(self.checksum.unwrap_or_else(|| content_hash(&self.message)));
-        Some(Packet { message: self.message.clone().damaged(Damage(draw)), checksum })
+        Some(Packet { message: self.message.clone().damaged(Damage(draw)), checksum, origin: self.origin })
     }
 }
