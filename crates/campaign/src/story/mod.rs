@@ -321,6 +321,10 @@ impl FailureReport {
                 short::add_evidence(&mut lines, story, &block.sentence);
             }
             opening::sort(&mut lines);
+            // The messages of hosted programs are bytes.
+            if let Some(message) = opening.last_message(violation).filter(|_| !is_hosted(spec)) {
+                short::add_message(&mut lines, violation.time, message);
+            }
             cause =
                 facts.account(lines.into_iter().map(|(time, title, text)| (time, title, wording.explanation(&text))));
         }

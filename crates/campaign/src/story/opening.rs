@@ -56,6 +56,8 @@ pub(super) struct Opening {
     boots: BTreeMap<NodeId, Time>,
     /// The last message to each node, with its sender.
     inputs: BTreeMap<NodeId, (NodeId, String)>,
+    /// The event and the receiver of the last message of all.
+    last_arrival: Option<(u64, NodeId)>,
     transcript: Transcript,
     routine: Routine,
     work: Work,
@@ -164,7 +166,8 @@ impl Opening {
                 }
             }
             (Event::Arrived { from, message, .. }, Some(node)) => {
-                _ = self.inputs.insert(node, (*from, message.clone()))
+                self.inputs.insert(node, (*from, message.clone()));
+                self.last_arrival = Some((event, node));
             }
             (
                 Event::Signal(signal @ (SignalEvent::KillOverdue | SignalEvent::KillAtHeal | SignalEvent::KillParent)),
@@ -235,6 +238,13 @@ impl Opening {
         lines.extend(others.map(|text| (None, FAULTS, text)));
         sort(&mut lines);
         lines
+    }
+
+    /// Returns the receiver, the sender and the text of the message between nodes whose step has caused the violation.
+    pub(super) fn last_message(&self, violation: &Finding) -> Option<(NodeId, NodeId, &str)> {
+        let (_, node) = self.last_arrival.filter(|(event, _)| *event == violation.event)?;
+        let (from, message) = self.inputs.get(&node)?;
+        (!node.is_client() && !from.is_client()).then_some((node, *from, message))
     }
 
     /// Selects this many log lines of servers that need a fault, such as the one that announces a failover. Errors have lines of their own.

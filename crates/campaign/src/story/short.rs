@@ -6,6 +6,7 @@ use std::path::Path;
 
 use explain::{Part, Phrase, Story, StoryLine};
 use shrink::Shrunk;
+use sim::{NodeId, Time};
 
 use super::block::{LABEL_WIDTH, RunFacts, labelled, replay_row};
 use super::opening::{Account, FAULT, FAULTS, Line, NO_FAULT};
@@ -123,6 +124,22 @@ fn reduction(Shrunk { from, to, minimal, .. }: &Shrunk) -> Option<String> {
         1 => Some(format!("1 of {all} is enough")),
         count => Some(format!("{count} of {all} are enough")),
     }
+}
+
+/// Adds the message that has caused the violation, before the other lines of its step.
+pub(super) fn add_message(lines: &mut Vec<Line>, time: Time, (to, from, message): (NodeId, NodeId, &str)) {
+    if lines.iter().any(|(_, _, text)| text.contains(message) && text.contains(" <- ")) {
+        return;
+    }
+    let title = if lines.iter().any(|line| line.1 == FAULT) { "then" } else { "event" };
+    let text = format!("{to} <- {from} {message}").chars().take(EVIDENCE_CHARACTERS_MAX).collect();
+    let is_of_step = |(at, title, text): &&Line| {
+        *at == Some(time)
+            && *title != FAULT
+            && text.strip_prefix(&to.to_string()).is_some_and(|rest| rest.starts_with(' '))
+    };
+    let place = lines.len() - lines.iter().rev().take_while(is_of_step).count();
+    lines.insert(place, (Some(time), title, text));
 }
 
 /// Adds the events on which the violation rests to the lines about its cause, as far as there is room. The first and the last ones count most.
