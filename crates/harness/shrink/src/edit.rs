@@ -205,7 +205,7 @@ impl Best {
 }
 
 impl Edit {
-    fn apply(&self, case: &mut Case, best: &Best) {
+    pub(super) fn apply(&self, case: &mut Case, best: &Best) {
         match self {
             Edit::DropIdle => case.plan.items.retain(|item| best.struck(item.id).is_some()),
             Edit::DropItem(id) => case.plan.items.retain(|item| item.id != *id),

@@ -14,6 +14,7 @@
 //! | `cause` | the controls that keep a failure from turning into a trivial one |
 //! | `premise` | the parts of a case that its scenario prescribes |
 //! | `miniature` | small random copies of a case |
+//! | `variation` | random changes of a case that keeps many faults |
 //! | `patience` | the count of fruitless runs, after which a search concludes |
 //! | `walk` | the position of the search in its passes |
 //! | `round` | the order of the passes, and their effort |
@@ -36,6 +37,7 @@ mod search;
 mod size;
 mod splice;
 mod sweep;
+mod variation;
 mod walk;
 
 use std::mem;
@@ -64,13 +66,15 @@ use sim::{Case, CaseError, Outcome, RunOptions, Spec, is_hosted};
 /// A sketch comes first: it removes most faults within a few dozen runs. A cluster with few faults hardly ever loses a node, so
 /// the thorough search of a cluster begins with the original case again.
 ///
-/// Some failing runs need a coincidence that no smaller case repeats. If the first search gets stuck, others begin with the
-/// original case under other salts, which often fails in a simpler way. The smallest result wins.
+/// Some failing runs need a coincidence that no smaller case repeats. If the first search gets stuck, others begin with
+/// random variations of the original case, or with that case under other salts. Both often fail in a simpler way. The smallest result wins.
 pub struct Shrinker {
     spec: Spec,
     case: Case,
     /// Whether miniatures and splices suit the case. They need thousands of cheap runs, and change the whole plan.
     may_condense: bool,
+    /// Whether variations suit it for the same reasons, and have not been tried yet.
+    may_vary: bool,
     /// Whether the case has more nodes than its scenario needs.
     has_spare_nodes: bool,
     stage: Stage,
@@ -147,6 +151,9 @@ const READABLE_EVENTS: u64 = 300;
 /// A call to a cluster is as hard to follow as this many faults.
 const FAULTS_PER_CALL: u32 = 3;
 
+/// Each fault beyond the readable ones counts this much more. One fault with 20 calls explains more than 13 faults with 14 calls.
+const EXCESS_FAULT_SURCHARGE: u32 = 5;
+
 impl Candidate {
     /// Returns the options for the run.
     pub fn options(&self) -> RunOptions<'static> {
@@ -169,10 +176,12 @@ impl Shrinker {
         let is_free = premise.is_empty();
         let first =
             Search::new(spec, case.clone(), Cause::new(signature, identity, premise), events_max.min(PAUSE_EVENTS));
+        let may_condense = is_free && !spec.has_own_arrangement() && !is_hosted(spec) && case.nodes.len() > 1;
         Shrinker {
             case: case.clone(),
             spec: spec.clone(),
-            may_condense: is_free && !spec.has_own_arrangement() && !is_hosted(spec) && case.nodes.len() > 1,
+            may_condense,
+            may_vary: may_condense,
             has_spare_nodes: is_free && case.nodes.len() > usize::from(*spec.nodes.start()).max(1),
             stage: Stage::Sketching,
             events_max,
@@ -244,7 +253,7 @@ impl Shrinker {
             self.sampled_events = self.vain.1;
             let is_done = (smallest > 0 && shrunk.to.faults <= READABLE_FAULTS) || self.searches.len() > SEARCHES_MAX;
             if !is_done && let Some(case) = miniatures.next(self.sampled_events) {
-                return self.begin(case, left);
+                return self.begin(case, left.min(PAUSE_EVENTS));
             } else if smallest > 0 {
                 self.stage = Stage::Searching;
             }
@@ -256,6 +265,11 @@ impl Shrinker {
                 false => _ = self.searches[0].resume(left.min(PAUSE_EVENTS)),
             }
             return;
+        }
+        let is_tangled = self.searches[smallest].best().is_some_and(|(_, run)| variation::is_tangled(run));
+        if is_tangled && mem::take(&mut self.may_vary) {
+            self.begin(self.case.clone(), left.min(variation::EVENTS_MAX + PAUSE_EVENTS));
+            return self.searches[self.current].vary();
         }
         // Under other salts, a single node mostly needs the same operations.
         let has_few_operations = shrunk.to.operations <= READABLE_OPERATIONS || shrunk.from.nodes == 1;
@@ -288,13 +302,13 @@ impl Shrinker {
 
     /// Begins another search with the original case, under these salts.
     fn restart(&mut self, salts: u32, events_left: u64) {
-        self.begin(salted(self.case.clone(), salts), events_left);
+        self.begin(salted(self.case.clone(), salts), events_left.min(PAUSE_EVENTS));
         self.restarts += 1;
     }
 
-    /// Begins another search with this case.
-    fn begin(&mut self, case: Case, events_left: u64) {
-        self.searches.push(self.searches[0].again(self.begun, case, events_left.min(PAUSE_EVENTS)));
+    /// Begins another search with this case. It pauses after `events_max` events.
+    fn begin(&mut self, case: Case, events_max: u64) {
+        self.searches.push(self.searches[0].again(self.begun, case, events_max));
         self.current = self.searches.len() - 1;
         self.begun += 1;
     }
@@ -305,7 +319,8 @@ impl Shrinker {
         let weight = if self.sampled_events > 0 { FAULTS_PER_CALL } else { 1 };
         let size = |search: &Search| {
             let Size { faults, nodes, operations, virtual_ns } = search.shrunk()?.to;
-            Some((faults + weight * operations, nodes, switches(search.best()?.1), virtual_ns))
+            let surcharge = EXCESS_FAULT_SURCHARGE * faults.saturating_sub(READABLE_FAULTS);
+            Some((faults + surcharge + weight * operations, nodes, switches(search.best()?.1), virtual_ns))
         };
         let sizes = self.searches.iter().enumerate().filter_map(|(index, search)| Some((size(search)?, index)));
         sizes.min().map_or(0, |(_, index)| index)

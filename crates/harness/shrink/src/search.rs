@@ -11,6 +11,7 @@ use super::patience::Patience;
 use super::premise::Premise;
 use super::round::Round;
 use super::size::Size;
+use super::variation::{self, Variations};
 use super::walk::{Next, Walk};
 use super::{Candidate, Shrunk};
 use sim::{Case, CaseError, Outcome, Spec, content_hash};
@@ -126,6 +127,11 @@ impl Search {
     /// Lets this search, and those that [follow](Self::again) it, cut periods out of the run.
     pub(super) fn allow_splices(&mut self) {
         self.walk.splices = true;
+    }
+
+    /// Lets this search begin with random variations of its case.
+    pub(super) fn vary(&mut self) {
+        self.walk.variations = Some(Variations::of(&self.best.case));
     }
 
     /// Returns the next case to run. `None` means to wait for a report, or the end of the [search](Self::is_finished).
@@ -262,7 +268,7 @@ impl Search {
                 return;
             };
             // `self.walk` can be a round ahead, depending on the number of parallel runs.
-            let may_conclude = walk.may_conclude();
+            let (may_conclude, is_varying) = (walk.may_conclude(), walk.variations.is_some());
             let failed = match verdict {
                 Verdict::Passes => {
                     self.count_passed(key);
@@ -283,6 +289,10 @@ impl Search {
             }
             if matches!(self.state, State::Searching) && self.is_patience_used_up() && may_conclude {
                 self.conclude();
+            }
+            if matches!(self.state, State::Searching) && is_varying && self.events >= variation::EVENTS_MAX {
+                self.walk.begin(Round::Thorough);
+                self.pending.clear();
             }
             if matches!(self.state, State::Searching) && self.events >= self.events_max {
                 self.state = State::CutShort;

@@ -90,12 +90,16 @@ impl Cut {
 }
 
 fn rotate(item: &mut Item, nodes: &[NodeId], by: usize) {
-    let one = |id: &mut NodeId| {
-        *id = nodes.iter().position(|node| node == id).map_or(*id, |index| nodes[(index + by) % nodes.len()]);
-    };
+    rename(item, |id| nodes.iter().position(|node| *node == id).map_or(id, |index| nodes[(index + by) % nodes.len()]));
+}
+
+/// Replaces each process that an item names.
+pub(super) fn rename(item: &mut Item, name: impl Fn(NodeId) -> NodeId) {
+    let one = |id: &mut NodeId| *id = name(*id);
     let all = |ids: &mut Vec<NodeId>| {
         ids.iter_mut().for_each(one);
         ids.sort_unstable();
+        ids.dedup();
     };
     item.when.trigger.iter_mut().flat_map(|trigger| &mut trigger.node).for_each(one);
     match &mut item.target {

@@ -6,6 +6,7 @@ use super::premise::Premise;
 use super::round::Round;
 use super::size::Size;
 use super::sweep::Sweep;
+use super::variation::{Variations, cost};
 use sim::{Case, Outcome, Spec};
 
 /// A position in a search.
@@ -28,6 +29,8 @@ pub(super) struct Walk {
     latencies: Latencies,
     /// Whether [`Pass::Splices`] is on.
     pub(super) splices: bool,
+    /// While there are any, they precede the round.
+    pub(super) variations: Option<Variations>,
 }
 
 /// Whether latencies may become plan items.
@@ -69,6 +72,7 @@ impl Walk {
             found: false,
             latencies,
             splices: false,
+            variations: None,
         }
     }
 
@@ -79,6 +83,10 @@ impl Walk {
 
     /// Returns the next case to try. Skips edits without an effect.
     pub(super) fn next(&mut self, best: &Best, spec: &Spec, premise: &Premise) -> Next {
+        if let Some(case) = self.variations.as_ref().and_then(|variations| variations.current(best, spec)) {
+            return Next::Try(Box::new(case));
+        }
+        self.variations = None;
         loop {
             self.from = self.from.or_else(|| best.size());
             let pass = match self.pass() {
@@ -145,6 +153,9 @@ impl Walk {
 
     /// Handles a candidate that did not fail: tries another salt, or else the next group.
     pub(super) fn passed(&mut self) {
+        if let Some(variations) = &mut self.variations {
+            return variations.advance();
+        }
         let (Some(pass), Some((sweep, _))) = (self.pass(), &self.sweep) else { return };
         self.sketch_left -= u32::from(self.round.is_sketch());
         if self.tries < pass.retries(sweep).min(self.retries_max) {
@@ -156,6 +167,9 @@ impl Walk {
 
     /// Handles a candidate that failed, and is now the best case.
     pub(super) fn failed(&mut self) {
+        if let Some(variations) = &mut self.variations {
+            return variations.advance();
+        }
         self.tries = 0;
         self.found = true;
         if let Some((sweep, _)) = &mut self.sweep {
@@ -169,6 +183,7 @@ impl Walk {
         let Some(before) = &best.outcome else { return true };
         let is_all_stated = before.fates.as_ref().is_some_and(|fates| fates.complete);
         match self.pass() {
+            _ if self.variations.is_some() => cost(outcome) < cost(before),
             Some(Pass::Fates) => !is_all_stated || before.digest == outcome.digest,
             Some(Pass::NoSwitches | Pass::OtherSwitches | Pass::Switches) => switches(outcome) < switches(before),
             Some(Pass::Splices) => outcome.events < before.events,

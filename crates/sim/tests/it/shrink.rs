@@ -141,6 +141,27 @@ fn only_the_necessary_crashes_of_two_hundred_items_remain() {
     }
 }
 
+/// No removal leads from the six crashes of n2 to the crash of n1.
+#[test]
+fn variation_finds_a_simpler_way_to_the_same_failure() {
+    #[derive(Clone)]
+    struct Either([CrashCounts; 2]);
+
+    impl Checker<Numbers> for Either {
+        fn observe(&mut self, observed: &Observed<'_, Numbers>) -> Judgement {
+            let [one, other] = self.0.each_mut().map(|counts| counts.observe(observed));
+            if matches!(one, Judgement::Violated(_)) { one } else { other }
+        }
+    }
+
+    let either = Either([(1, 1), (2, 6)].map(|(node, times)| CrashCounts([(n(node), times)].into())));
+    let mut rig = rig::<Still>().checks(Property::new("crashes", either)).survival(Lenient(Recoverable::Yes));
+    rig.spec.nodes = 3..=3;
+    let crashes = (1..=6).map(|count| at(count * 10 * MS, Target::Node(n(2)), Fault::Crash, Some(MS)));
+    let (least, _) = shrink_in_any_order(&rig, &with_items(calm(3), crashes));
+    assert_eq!(crashed(&least), [n(1)]);
+}
+
 /// A slow program may have time for no more.
 #[test]
 fn few_faults_are_left_after_fifty_runs_in_a_cluster_of_twenty() {
