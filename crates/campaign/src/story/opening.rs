@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use sim::sweep::is_swept;
 use sim::{
-    Death, Event, Finding, NodeId, PlanEvent, ProcessEvent, Record, SignalEvent, Spec, Time, Wording, is_disturbance,
+    Class, Death, Event, Finding, Input, NodeId, PlanEvent, ProcessEvent, Record, SignalEvent, Spec, Taken, Time,
+    Wording, is_disturbance,
 };
 
 use super::excerpt::{is_alarm, most_telling};
@@ -56,8 +57,8 @@ pub(super) struct Opening {
     boots: BTreeMap<NodeId, Time>,
     /// The last message to each node, with its sender.
     inputs: BTreeMap<NodeId, (NodeId, String)>,
-    /// The event and the receiver of the last message of all.
-    last_arrival: Option<(u64, NodeId)>,
+    /// The last message that any process has handled: its event, its receiver, its sender and its text.
+    last_handled: Option<(u64, NodeId, NodeId, String)>,
     transcript: Transcript,
     routine: Routine,
     work: Work,
@@ -147,6 +148,11 @@ impl Opening {
         self.transcript.observe(record);
         self.routine.observe(record);
         self.work.observe(record);
+        if let Event::Arrived { from, message, taken: Taken::Handled, .. }
+        | Event::Took(Input::Message { from, message }) = &record.what
+        {
+            self.last_handled = record.node.map(|node| (event, node, *from, message.clone()));
+        }
         match (&record.what, record.node) {
             (Event::Plan(PlanEvent::Struck { item, withheld: None, .. }), _)
                 if let Some(last) = self.strikes.last_mut().filter(|last| last.is_repeated_by(item)) =>
@@ -166,8 +172,7 @@ impl Opening {
                 }
             }
             (Event::Arrived { from, message, .. }, Some(node)) => {
-                self.inputs.insert(node, (*from, message.clone()));
-                self.last_arrival = Some((event, node));
+                _ = self.inputs.insert(node, (*from, message.clone()))
             }
             (
                 Event::Signal(signal @ (SignalEvent::KillOverdue | SignalEvent::KillAtHeal | SignalEvent::KillParent)),
@@ -242,9 +247,10 @@ impl Opening {
 
     /// Returns the receiver, the sender and the text of the message between nodes whose step has caused the violation.
     pub(super) fn last_message(&self, violation: &Finding) -> Option<(NodeId, NodeId, &str)> {
-        let (_, node) = self.last_arrival.filter(|(event, _)| *event == violation.event)?;
-        let (from, message) = self.inputs.get(&node)?;
-        (!node.is_client() && !from.is_client()).then_some((node, *from, message))
+        let (event, to, from, message) = self.last_handled.as_ref()?;
+        // Missing progress shows after any event.
+        let is_cause = *event == violation.event && matches!(violation.class, Class::Safety | Class::Panic);
+        (is_cause && !to.is_client() && !from.is_client()).then_some((*to, *from, message))
     }
 
     /// Selects this many log lines of servers that need a fault, such as the one that announces a failover. Errors have lines of their own.

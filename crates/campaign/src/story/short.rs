@@ -128,11 +128,12 @@ fn reduction(Shrunk { from, to, minimal, .. }: &Shrunk) -> Option<String> {
 
 /// Adds the message that has caused the violation, before the other lines of its step.
 pub(super) fn add_message(lines: &mut Vec<Line>, time: Time, (to, from, message): (NodeId, NodeId, &str)) {
-    if lines.iter().any(|(_, _, text)| text.contains(message) && text.contains(" <- ")) {
+    let link = format!("{to} <- {from} ");
+    if lines.iter().any(|(at, _, text)| *at == Some(time) && text.starts_with(&link)) {
         return;
     }
     let title = if lines.iter().any(|line| line.1 == FAULT) { "then" } else { "event" };
-    let text = format!("{to} <- {from} {message}").chars().take(EVIDENCE_CHARACTERS_MAX).collect();
+    let text = (link + message).chars().take(EVIDENCE_CHARACTERS_MAX).collect();
     let is_of_step = |(at, title, text): &&Line| {
         *at == Some(time)
             && *title != FAULT

@@ -146,7 +146,8 @@ where
         // The first term is 2^first_term_bits - 2. Terms soon need one more bit, so code that stores too few bits
         // fails.
         .knob("first_term_bits", 1..=61)
-        // The same for the first index. Only `kv/members` raises it. Reports count both from their first values.
+        // The same for the first index. Only `kv/members` raises it. Reports count both from their first values, except in the
+        // core's own errors and panics.
         .knob("first_index_bits", 1..=1)
         .triggers(&["restarted", "term_entered", "voted", "elected", "deposed"])
         .triggers(&["appended", "truncated", "durable", "applied"])
