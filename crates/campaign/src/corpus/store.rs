@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::{fs, io};
 
-use sim::CrashModel;
 use sim::sweep::is_variant;
+use sim::{CrashModel, is_hosted};
 
-use super::known::KnownCase;
+use super::known::{KnownCase, is_known};
 use super::similar::similarity;
 use super::{Earlier, is_same_run, list, path, read, with_origin, write};
 use crate::run::ext4::NotOnExt4;
@@ -74,6 +74,10 @@ impl CaseStore<'_> {
         // From here on a failing case exists on disk, even if the process is killed.
         let first = self.store_first(&failure, is_provisional).map_err(store_error(&failure))?;
         let (failure, tried) = match shrinking {
+            // Hosted programs get no variations, and the question would cost a run.
+            Some(shrinking) if !is_hosted(self.runs.scenario.spec()) && is_known(&failure, self.corpus, &self.runs) => {
+                shrinking.beside_known().shrink(&self.runs, failure, stop)
+            }
             Some(shrinking) => shrinking.shrink(&self.runs, failure, stop),
             None => (failure, None),
         };

@@ -6,7 +6,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use shrink::{Candidate, Shrinker, Shrunk, Size, with_patience};
+use shrink::{Candidate, Shrinker, Shrunk, Size, with_patience, without_variations};
 use sim::{End, Outcome};
 
 use super::ext4::{self, NotOnExt4};
@@ -59,11 +59,13 @@ pub(crate) struct ShrinkLimits {
     first_runs_time: Duration,
     /// The limit of fruitless runs, if the scenario has executables. A user who sets a time gets a thorough search.
     patience: Option<u64>,
+    /// Whether the shrinker may try random variations of the case.
+    may_vary: bool,
 }
 
 impl From<Shrinking> for ShrinkLimits {
     fn from(usual: Shrinking) -> ShrinkLimits {
-        ShrinkLimits { usual, first_runs_time: usual.time, patience: None }
+        ShrinkLimits { usual, first_runs_time: usual.time, patience: None, may_vary: true }
     }
 }
 
@@ -85,7 +87,12 @@ impl ShrinkLimits {
     }
 
     fn by_default(usual: Shrinking) -> ShrinkLimits {
-        ShrinkLimits { usual, first_runs_time: FIRST_RUNS_TIME, patience: Some(FRUITLESS_RUNS_MAX) }
+        ShrinkLimits { usual, first_runs_time: FIRST_RUNS_TIME, patience: Some(FRUITLESS_RUNS_MAX), may_vary: true }
+    }
+
+    /// Returns the limits for a failure that a known one resembles. Variations could turn a new bug into the known one.
+    pub(crate) fn beside_known(self) -> ShrinkLimits {
+        ShrinkLimits { may_vary: false, ..self }
     }
 
     /// Returns the smallest case with the same failure, and prefers one with the crash model of ext4. Also returns what was tried in
@@ -135,6 +142,9 @@ impl ShrinkLimits {
         let mut shrinker = Shrinker::new(spec, &stored.case, signature, identity.as_str(), self.usual.events_max);
         if let Some(patience) = self.patience.filter(|_| spec.has_executables) {
             shrinker = with_patience(shrinker, patience);
+        }
+        if !self.may_vary {
+            shrinker = without_variations(shrinker);
         }
         let search = Search {
             runs,

@@ -168,6 +168,11 @@ pub fn with_patience(mut shrinker: Shrinker, runs: u64) -> Shrinker {
     shrinker
 }
 
+/// Lets a new shrinker try no random variations. They can lead to an easier bug of the same property, which is wrong if that bug is accepted.
+pub fn without_variations(shrinker: Shrinker) -> Shrinker {
+    Shrinker { may_vary: false, ..shrinker }
+}
+
 impl Shrinker {
     /// Creates a search for smaller cases than `case`, which fails with this signature and identity. The search ends
     /// when no smaller case is found, or when its runs have fired `events_max` events.

@@ -132,6 +132,8 @@ impl Search {
     /// Lets this search begin with random variations of its case.
     pub(super) fn vary(&mut self) {
         self.walk.variations = Some(Variations::of(&self.best.case));
+        // The original case can fail after its heal, even if a smaller one fails before.
+        self.until_heal = false;
     }
 
     /// Returns the next case to run. `None` means to wait for a report, or the end of the [search](Self::is_finished).

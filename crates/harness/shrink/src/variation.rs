@@ -2,6 +2,8 @@
 //!
 //! In a deep failure, the removal of any one fault changes all that follows, so the failure disappears. But among thousands of similar
 //! cases some fail again, and some of those with fewer faults or sooner. Each gain makes the next runs cheaper.
+//!
+//! A correct system need not survive more than a seed can do. So no variation has a new kind of fault, or makes a fault longer.
 
 use std::cmp::Reverse;
 use std::mem;
@@ -9,7 +11,7 @@ use std::sync::Arc;
 
 use sim::explaining::{PPM, Stream};
 use sim::knobs::is_shrunk;
-use sim::{Case, Domain, Expansion, FaultKind, Hex, Item, ItemOutcome, Outcome, Spec, Target, Time};
+use sim::{Case, Domain, Expansion, FaultKind, Hex, Item, ItemOutcome, Outcome, Plan, Spec, Target, Time};
 
 use super::cause::lacks_progress;
 use super::edit::{Best, Edit};
@@ -98,7 +100,9 @@ impl Draft<'_> {
         let Case { knobs, nodes, network, disks, workload, plan, .. } =
             self.spec.expand(Hex(self.stream.word()), &expansion);
         let case = &mut self.case;
-        (case.knobs, case.nodes, case.workload) = (knobs, nodes, workload);
+        // Knobs that are not shrunk belong to the model, such as the writeback of ext4.
+        case.knobs.extend(knobs.into_iter().filter(|(name, _)| is_shrunk(name)));
+        (case.nodes, case.workload) = (nodes, workload);
         (case.network, case.disks, case.plan) = (network, disks, plan);
         self.salt(&Domain::ALL);
     }
@@ -107,6 +111,8 @@ impl Draft<'_> {
     fn replan(&mut self) {
         let Draft { case, best, spec, end_ns, stream } = self;
         let mut items = mem::take(&mut case.plan.items);
+        // `arrange` has chosen the targets of its items.
+        items.retain(|item| spec.arrange.is_none() || item.id < Plan::ARRANGED_IDS);
         let start_ns = |item: &Item| best.struck(item.id).map_or(0, |(time, _)| time.as_nanos());
         items.sort_by_key(|item| Reverse(start_ns(item).saturating_add(item.lasts_ns.unwrap_or(0)).min(*end_ns)));
 
@@ -115,14 +121,16 @@ impl Draft<'_> {
         let most = if stream.chance(PPM / 2) { least } else { names.len() as u64 };
         case.nodes.truncate(stream.between(&(least..=most)) as usize);
         let length_ns = stream.octaves(&(end_ns.div_ceil(SPEEDUP_MAX)..=*end_ns));
-        (case.plan.heal.at_ns, case.plan.heal.core) = (Time::from_nanos(length_ns + length_ns / 4), None);
+        heal_soon_after(case, length_ns);
+        case.plan.heal.core = None;
 
         let count = if items.is_empty() { 0 } else { stream.octaves(&(1..=ITEMS_MAX)) };
         for id in 1..=count as u32 {
             let mut item = items[stream.octaves(&(1..=items.len() as u64)) as usize - 1].clone().with_id(id);
             item.when.time = Time::from_nanos(stream.below(length_ns));
             if stream.chance(PPM / 2) {
-                item.lasts_ns = item.lasts_ns.map(|_| stream.octaves(&(length_ns.div_ceil(SPEEDUP_MAX)..=length_ns)));
+                item.lasts_ns =
+                    item.lasts_ns.map(|ns| ns.min(stream.octaves(&(length_ns.div_ceil(SPEEDUP_MAX)..=length_ns))));
             }
             stream.choose(&mut names, case.nodes.len());
             let name = |old| names.iter().position(|it| *it == old).map_or(old, |at| case.nodes[at % case.nodes.len()]);
@@ -142,7 +150,7 @@ impl Draft<'_> {
     /// Makes up to three small changes.
     fn mutate(&mut self) {
         if self.best.fails_before_heal() == Some(true) {
-            self.case.plan.heal.at_ns = Time::from_nanos(self.end_ns + self.end_ns.div_ceil(4));
+            heal_soon_after(&mut self.case, self.end_ns);
         }
         for _ in 0..self.stream.between(&(1..=3)) {
             match self.stream.below(24) {
@@ -181,7 +189,7 @@ impl Draft<'_> {
         match stream.below(4) {
             0 => item.when.time = Time::from_nanos(at_ns.saturating_sub(by_ns)),
             1 => item.when.time = item.when.time.plus_nanos(by_ns),
-            _ => item.lasts_ns = item.lasts_ns.map(|ns| ns.div_ceil(4).saturating_mul(stream.octaves(&(1..=32)))),
+            _ => item.lasts_ns = item.lasts_ns.map(|ns| stream.between(&(ns.div_ceil(8)..=ns))),
         }
     }
 
@@ -214,6 +222,11 @@ impl Draft<'_> {
             *ppm = *ppm / 8 * self.stream.between(&(4..=8)) as u32;
         }
     }
+}
+
+fn heal_soon_after(case: &mut Case, end_ns: u64) {
+    let heal = &mut case.plan.heal;
+    heal.at_ns = heal.at_ns.min(Time::from_nanos(end_ns + end_ns.div_ceil(4)));
 }
 
 /// Whether the sides of a target differ. Two nodes of a larger cluster can have become one.

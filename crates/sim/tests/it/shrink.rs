@@ -158,8 +158,14 @@ fn variation_finds_a_simpler_way_to_the_same_failure() {
     let mut rig = rig::<Still>().checks(Property::new("crashes", either)).survival(Lenient(Recoverable::Yes));
     rig.spec.nodes = 3..=3;
     let crashes = (1..=6).map(|count| at(count * 10 * MS, Target::Node(n(2)), Fault::Crash, Some(MS)));
-    let (least, _) = shrink_in_any_order(&rig, &with_items(calm(3), crashes));
-    assert_eq!(crashed(&least), [n(1)]);
+    let case = with_items(calm(3), crashes);
+    assert_eq!(crashed(&shrink_in_any_order(&rig, &case).0), [n(1)]);
+
+    let mut shrinker = shrink::without_variations(Shrinker::new(&rig.spec, &case, "rig::crashes", "", EVENTS_MAX));
+    while let Some(candidate) = shrinker.next_candidate() {
+        shrinker.report(&candidate, rig.run(&candidate.case, &mut with_fates()));
+    }
+    assert_eq!(crashed(shrinker.best().expect("the case fails").0), [n(2); 6]);
 }
 
 /// A slow program may have time for no more.
