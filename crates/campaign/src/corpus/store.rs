@@ -74,7 +74,7 @@ impl CaseStore<'_> {
         // From here on a failing case exists on disk, even if the process is killed.
         let first = self.store_first(&failure, is_provisional).map_err(store_error(&failure))?;
         let (failure, tried) = match shrinking {
-            // Hosted programs get no variations, and the question would cost a run.
+            // Hosted programs get no variations, and `is_known` would cost them a slow run.
             Some(shrinking) if !is_hosted(self.runs.scenario.spec()) && is_known(&failure, self.corpus, &self.runs) => {
                 shrinking.beside_known().shrink(&self.runs, failure, stop)
             }

@@ -248,7 +248,7 @@ impl Opening {
     /// Returns the receiver, the sender and the text of the message between nodes whose step has caused the violation.
     pub(super) fn last_message(&self, violation: &Finding) -> Option<(NodeId, NodeId, &str)> {
         let (event, to, from, message) = self.last_handled.as_ref()?;
-        // Missing progress shows after any event.
+        // A liveness failure can follow any event, so the last message is not its cause.
         let is_cause = *event == violation.event && matches!(violation.class, Class::Safety | Class::Panic);
         (is_cause && !to.is_client() && !from.is_client()).then_some((*to, *from, message))
     }

@@ -73,7 +73,7 @@ pub struct Shrinker {
     case: Case,
     /// Whether miniatures and splices suit the case. They need thousands of cheap runs, and change the whole plan.
     may_condense: bool,
-    /// Whether variations suit it for the same reasons, and have not been tried yet.
+    /// Whether a search with variations is still to come. They suit the same cases as miniatures and splices.
     may_vary: bool,
     /// Whether the case has more nodes than its scenario needs.
     has_spare_nodes: bool,

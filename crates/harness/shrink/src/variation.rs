@@ -3,7 +3,7 @@
 //! In a deep failure, the removal of any one fault changes all that follows, so the failure disappears. But among thousands of similar
 //! cases some fail again, and some of those with fewer faults or sooner. Each gain makes the next runs cheaper.
 //!
-//! A correct system need not survive more than a seed can do. So no variation has a new kind of fault, or makes a fault longer.
+//! A correct system need not survive more than a seed can do. So a variation adds no kind of fault, and never lengthens an item.
 
 use std::cmp::Reverse;
 use std::mem;
@@ -23,7 +23,7 @@ use super::splice::{Splice, rename};
 pub(super) const EVENTS_MAX: u64 = 5_000_000;
 const COUNT_MAX: u64 = 25_000;
 
-/// The most items of a new plan, and the most by which its run is shorter.
+/// The maximum number of items in a new plan, and the largest factor by which its run is shortened.
 const ITEMS_MAX: u64 = 16;
 const SPEEDUP_MAX: u64 = 16;
 
@@ -197,7 +197,7 @@ impl Draft<'_> {
         self.case.salts.extend(domains.iter().map(|domain| (*domain, Hex(self.stream.word()))));
     }
 
-    /// Missing progress keeps its knobs, because a mix of extreme ones can stall a correct system.
+    /// Draws one knob again, unless the failure is one of liveness: extreme knobs can stall a correct system.
     fn redraw_knob(&mut self) {
         if self.best.outcome.as_ref().is_some_and(lacks_progress) {
             return;

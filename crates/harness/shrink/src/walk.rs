@@ -29,7 +29,7 @@ pub(super) struct Walk {
     latencies: Latencies,
     /// Whether [`Pass::Splices`] is on.
     pub(super) splices: bool,
-    /// While there are any, they precede the round.
+    /// The random variations that precede the round, until they end.
     pub(super) variations: Option<Variations>,
 }
 

@@ -417,7 +417,7 @@ impl<M: Model> Present<M> {
     /// Returns this present for a search whose open steps begin at `first`.
     pub(super) fn without_guesses_before(&self, first: usize) -> Present<M> {
         let mut present = self.clone();
-        // A guess from `next` on still sets the floor.
+        // `floor` still needs the guesses from `next` on.
         present.guessed.retain(|(at, _)| *at >= first.min(self.next));
         present
     }

@@ -5,7 +5,7 @@ use sim::{Io, NodeId, Protocol, sample};
 
 use super::settings::raft_id;
 
-/// Asks for another leader in one of `period` calls, but not after the faults.
+/// Asks for another leader with a probability of 1 in `period`, but not after the faults.
 pub(super) fn transfer(raft: &Raft, period: u64, io: &mut Io<'_, impl Protocol>) -> Option<Input> {
     let is_due = raft.role() == Role::Leader && !io.is_healed() && sample::below(io.draw("transfer"), period) == 0;
     if !is_due || io.knob("transfers") == 0 {

@@ -16,7 +16,7 @@ pub struct Packet<O, M> {
     /// The checksum computed by the sender. `None` while the message is unchanged: the receiver would compute the same
     /// one, and this takes time.
     checksum: Option<u64>,
-    /// It changes only the text.
+    /// The `Debug` text counts terms and indices from here.
     origin: Origin,
 }
 
@@ -27,7 +27,7 @@ impl<O, M> From<Message<O, M>> for Packet<O, M> {
 }
 
 impl<O: Output, M: Peer> Packet<O, M> {
-    /// Lets its text count from an origin.
+    /// Sets the origin from which the `Debug` text counts terms and indices.
     #[must_use]
     pub fn with_origin(self, origin: Origin) -> Packet<O, M> {
         Packet { origin, ..self }
