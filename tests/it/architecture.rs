@@ -367,13 +367,29 @@ fn engine_code_names_no_protocol() {
     }
 }
 
-/// Words of the searches that test applications. The texts of `campaign` may have them, because it prints all advice and promises.
-const OF_APPLICATIONS: [&str; 9] =
-    ["flaky", "route", "routes", "rhythm", "rhythms", "http", "database", "sql", "pytest"];
+/// Words of the searches that test applications. Texts may have them, because `campaign` prints all advice and promises.
+const OF_APPLICATIONS: [&str; 14] = [
+    "flaky", "route", "routes", "rhythm", "rhythms", "http", "database", "sql", "mysql", "postgres", "redis", "pytest",
+    "suite", "suites",
+];
+
+/// The tables of the names that stored cases and reports contain.
+const STORED_NAMES: [&str; 6] = [
+    "sim/src/case/model/action.rs",
+    "sim/src/case/model/dependency.rs",
+    "sim/src/judge/caveats.rs",
+    "campaign/src/errors/kind.rs",
+    "campaign/src/health_check.rs",
+    "campaign/src/report/gaps.rs",
+];
 
 #[test]
-fn campaign_code_names_no_route_database_or_flaky_test() {
-    for Source { path, text } in sources("crates/campaign/src").iter().filter(|it| !it.path.ends_with("tests.rs")) {
+fn core_names_no_route_suite_database_or_test_runner() {
+    let all = ["sim", "campaign", "harness/shrink", "harness/explain"].map(|it| sources(&format!("crates/{it}/src")));
+    for Source { path, text } in all.iter().flatten() {
+        if path.ends_with("tests.rs") || STORED_NAMES.iter().any(|it| path.ends_with(it)) {
+            continue;
+        }
         let code = without_comments_or_strings(without_tests(text));
         let found = words(&code).flat_map(parts).find(|it| OF_APPLICATIONS.contains(&it.as_str()));
         assert_eq!(found, None, "{}: this belongs behind `Search`", path.display());
@@ -381,13 +397,15 @@ fn campaign_code_names_no_route_database_or_flaky_test() {
 }
 
 #[test]
-fn campaign_passes_nothing_to_a_run_in_a_thread_local() {
+fn core_passes_nothing_to_a_run_in_a_thread_local() {
     // These files keep facts about a thread itself, such as the time limit of its work.
     let of_threads = ["check/unclaimed.rs", "environment/threads.rs", "environment/watchdog.rs", "runner/witness.rs"];
-    for Source { path, text } in sources("crates/campaign/src") {
+    // The panic hook and the loggers are global, and get no argument that could lead to the run.
+    let of_hooks = ["engine/panics.rs", "engine/notes.rs"];
+    for Source { path, text } in ["crates/sim/src", "crates/campaign/src"].into_iter().flat_map(sources) {
         let has_one = without_comments(&text).contains("thread_local!");
         assert!(
-            !has_one || of_threads.iter().any(|it| path.ends_with(it)),
+            !has_one || of_threads.iter().chain(&of_hooks).any(|it| path.ends_with(it)),
             "{}: use the context of the run",
             path.display()
         );

@@ -206,10 +206,11 @@ pub use scenario::{
     with_variant_events,
 };
 pub use secrets::{
-    MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_given, note_private, note_public,
+    MissingSecret, Origin, filled, masked_value, note_arguments, note_dotenv, note_given, note_private, note_public,
     note_recorded, note_test, note_variable, private_parts, random_parts, secrets_of_command, secrets_of_variable,
+    unnamed, with_placeholders,
 };
-pub use stored::{CASE_FORMAT, Expect, Found, RealFiles, StoredCase, TestCommand};
+pub use stored::{CASE_FORMAT, CaseCommand, Expect, Found, RealFiles, StoredCase};
 pub use story::Clues;
 pub use text::{plain, template as line_template};
 pub use triage::{Acceptance, SweptFault};

@@ -125,20 +125,20 @@ mod tests {
 
     #[test]
     fn control_runs_resume_from_their_search_and_never_from_a_confirmation() {
-        let [search, suite, confirmation] = [(1, true), (2, true), (3, false)].map(|(size, it)| Memo::new(size, it));
-        let of_controls = |judged| Memo::for_control_runs(judged, Some(&suite), false).run(budget);
+        let [search, baseline, confirmation] = [(1, true), (2, true), (3, false)].map(|(size, it)| Memo::new(size, it));
+        let of_controls = |judged| Memo::for_control_runs(judged, Some(&baseline), false).run(budget);
         assert_eq!([Some(&search), Some(&confirmation), None].map(of_controls), [1, 2, 2]);
-        suite.spoil();
+        baseline.spoil();
         assert_eq!(of_controls(None), Memo::default().shared.bytes_max);
     }
 
     #[test]
     fn stored_case_spoils_only_its_own_use_of_a_memo() {
-        let (suite, mut budgets) = (Memo::with_budget(1), Vec::new());
-        suite.lent().run(|memo| {
+        let (baseline, mut budgets) = (Memo::with_budget(1), Vec::new());
+        baseline.lent().run(|memo| {
             budgets.push(budget(memo));
             memo.into_iter().for_each(Memo::spoil);
         });
-        assert_eq!((budgets, suite.run(budget)), (vec![1, 0], 1));
+        assert_eq!((budgets, baseline.run(budget)), (vec![1, 0], 1));
     }
 }

@@ -50,6 +50,9 @@ pub enum Error {
     BundleWithoutSources,
     #[error("it needs another --suite than that of this bundle")]
     OtherSuite,
+    /// A stored case has a command that this version does not know.
+    #[error("its command is invalid: {0}")]
+    UnknownCommand(serde_json::Error),
     /// A stored case has this option for cargo.
     #[error("its command has {0}: pass the options of cargo, and --filter")]
     Untrusted(&'static str),

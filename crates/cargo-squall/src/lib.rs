@@ -12,6 +12,7 @@
 //! | `reference` | the test that generates the reference of commands |
 //! | `squall` | the program `squall`, for scenario files |
 //! | `workload` | the scenario for the command of a project's tests |
+//! | `test_command` | that command, as a case stores it |
 //! | `flaky` | the command `test` of both programs |
 //! | `merge_base` | the comparison with the merge base |
 //! | `bundle` | the programs that `campaign` ships to a cluster |
@@ -49,6 +50,7 @@ mod session;
 mod sources;
 mod squall;
 mod test;
+mod test_command;
 mod users;
 mod words;
 mod workload;
@@ -62,7 +64,7 @@ use std::process::ExitCode;
 
 use campaign::cli::results::Results;
 use campaign::cli::{self, Command, Exit, is_interrupted};
-use campaign::{Base, Expected, Place, TestCommand, outputs};
+use campaign::{Base, Expected, Place, outputs};
 
 use self::coverage::{Blocks, Coverage};
 use self::error::Error;
@@ -71,6 +73,7 @@ use self::line::Line;
 use self::options::CargoOptions;
 use self::session::Session;
 use self::test::{Output, Test};
+use self::test_command::TestCommand;
 use self::words::Words;
 use self::workload::Workload;
 

@@ -7,15 +7,13 @@ use std::sync::Arc;
 
 use applications::flaky::{MAX_STALL, Suspects, TestRunner, with_judge};
 use campaign::cli::{Exit, shell_line, shell_quoted};
-use campaign::{
-    Expected, Place, Scenario, TestCommand, cli, inert, note_dotenv, outputs, resolve_date, with_command,
-    with_other_commands,
-};
+use campaign::{Expected, Place, Scenario, cli, inert, note_dotenv, outputs, resolve_date, with_other_commands};
 use scenario_file::{ScenarioFile, name_of_tests, scenario_of_tests};
 
 use crate::error::Error;
 use crate::flaky::{TestOptions, own_script, script};
 use crate::options::CargoOptions;
+use crate::test_command::TestCommand;
 
 /// The options with which cargo runs any program natively. No file gets to choose them.
 const UNTRUSTED: [&str; 2] = ["--config", "-Z"];
@@ -78,7 +76,7 @@ impl Workload {
             TestCommand::Suite(suite) => format!("--suite {}", shell_line(&[suite])),
             TestCommand::Test { line, .. } => format!("--command {}{}", shell_line(&[line]), self.delays.words()),
             TestCommand::Cargo { filter, .. } => format!("--filter={}{}", shell_line(&[filter]), self.delays.words()),
-            _ => String::new(),
+            TestCommand::File => String::new(),
         };
         let file = self.file.as_deref().map(shell_quoted).unwrap_or_default();
         command.run_with_operands(program, &file, &options, scenarios)
@@ -93,7 +91,8 @@ impl Workload {
     fn with_other_commands(&self, scenario: Scenario) -> Scenario {
         let workload = self.clone();
         with_other_commands(scenario, move |command| {
-            trusted(command).and_then(|()| workload.build(command, Chooser::Corpus))
+            let command = TestCommand::of_case(command).map_err(Error::UnknownCommand)?;
+            trusted(&command).and_then(|()| workload.build(&command, Chooser::Corpus))
         })
     }
 
@@ -113,9 +112,9 @@ impl Workload {
                 let runner = self.runner(&shell_line(&["sh", "-c", &script?, "sh"]), &current_directory()?)?;
                 self.judged(runner.of_rust_programs(&format!("{} {filter}", cargo.program())), None, chooser)?
             }
-            _ => of_file(None)?,
+            TestCommand::File => of_file(None)?,
         };
-        Ok(with_command(scenario, &command))
+        Ok(command.attach_to(scenario))
     }
 
     /// Returns the scenario of a command, after its run without delays.
@@ -162,7 +161,7 @@ pub fn test_here(line: String) -> Result<TestCommand, Error> {
 
 /// Returns the command that the case on a command line holds.
 pub fn command_of(case: &Path) -> Option<TestCommand> {
-    cli::command_of(&Place::from_env().ok()?.resolve(case))
+    TestCommand::of_case(&cli::command_of(&Place::from_env().ok()?.resolve(case))?).ok()
 }
 
 /// Refuses `campaign` for the tests of `test`.

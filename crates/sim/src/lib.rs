@@ -156,7 +156,7 @@ pub use engine::closures::{EachFact, NodeProperty, Statement};
 pub use engine::context::RunContext;
 pub use engine::disk::File;
 pub use engine::halt::{HALTED, Halt};
-pub use engine::learning::repeat_with_loop;
+pub use engine::learning::{LoopRequest, repeat_with_loop};
 pub use engine::notes::{note, remark, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{
@@ -189,7 +189,7 @@ pub use judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, War
 pub use judge::claim::{Claim, Identity, Mistake, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
 pub use judge::finding::{Class, Finding, ServerCauses, ServiceError};
 pub use judge::property::{BrokenProperty, Checks, Evaluated, LivenessProperty, Property, Recovery};
-pub use judge::shared::{RunState, Shared};
+pub use judge::shared::Shared;
 pub use judge::steady::Steady;
 pub use judge::survival::{
     AllReturn, Damage, DurableMajority, MajorityReturns, NodeDamage, Permission, Recoverable, Service, StaticMajority,

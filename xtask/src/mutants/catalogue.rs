@@ -187,7 +187,7 @@ impl Vocabulary {
             if scenario.expected.must_fail.is_some() {
                 continue;
             }
-            let (suite, name) = (scenario.spec().suite().to_owned(), scenario.name().to_owned());
+            let (suite, name) = (scenario.spec().family().to_owned(), scenario.name().to_owned());
             suites.entry(suite).or_default().insert(name, scenario.signatures().to_vec());
         }
         Vocabulary { suites }

@@ -183,7 +183,7 @@ impl Ignored {
 
 fn named_in(names: &[String], scenarios: &[&Scenario]) -> Result<BTreeSet<String>, UnknownProperty> {
     let known = scenarios.iter().flat_map(|scenario| scenario.signatures()).cloned().collect();
-    named(names, &known, &scenarios.iter().map(|scenario| scenario.spec().suite()).collect::<Vec<_>>())
+    named(names, &known, &scenarios.iter().map(|scenario| scenario.spec().family()).collect::<Vec<_>>())
 }
 
 impl WhichCase {

@@ -47,12 +47,11 @@ pub(crate) fn scenario_of<'a>(
 /// Whether the test of a case can be one of this scenario. All commands of `squall test` share a directory of cases, and only a name
 /// such as `tests/api.py::test_add` means the same in each.
 fn concerns(scenario: &Scenario, stored: &StoredCase) -> bool {
-    let (Some(test), Some(own), Some(command)) = (PartId::of_case(&stored.case), scenario.command(), &stored.command)
-    else {
+    let (Some(test), Some(command)) = (PartId::of_case(&stored.case), &stored.command) else {
         return true;
     };
     let has_path = stored.found.as_ref().is_some_and(|found| found.identity.as_str().contains("::"));
-    (has_path && test != PartId::WHOLE) || command.has_operands_of(&own)
+    (has_path && test != PartId::WHOLE) || scenario.has_parts_of(command)
 }
 
 /// Returns what the file of a known failure records. Only that of a test or a server is enough to know the failure again. For a state

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use sim::knobs::SUITE_MS;
+use sim::knobs::FIXED_LOAD_MS;
 use sim::labels::is_reserved;
 use sim::{Case, Expansion, Outcome, Spec, free_knobs};
 
@@ -41,7 +41,7 @@ pub(crate) fn migrate(runs: Runs<'_>, search: &Search<'_>, path: &Path, mut stor
     let spec = runs.scenario.spec();
     let mut changes = knobs::adapt(spec, &mut stored.case);
     changes.extend(remove_unused_knobs(spec, &mut stored.case));
-    if stored.case.knobs.contains_key(SUITE_MS) == spec.knobs.iter().any(|knob| knob.name == SUITE_MS) {
+    if stored.case.knobs.contains_key(FIXED_LOAD_MS) == spec.knobs.iter().any(|knob| knob.name == FIXED_LOAD_MS) {
         stored.command = stored.command.or_else(|| runs.scenario.command());
     }
     let started = Stopwatch::start();
@@ -71,11 +71,11 @@ pub(crate) fn migrate(runs: Runs<'_>, search: &Search<'_>, path: &Path, mut stor
     Migration::Updated { stored: Box::new(stored), changes, today }
 }
 
-/// Removes the knobs of the harness that the scenario no longer has, and returns the changes. The knob of a suite stays, because the
-/// case would otherwise run without its suite and pass.
+/// Removes the knobs of the harness that the scenario no longer has, and returns the changes. The knob of a fixed load stays, because the
+/// case would otherwise run without its load and pass.
 fn remove_unused_knobs(spec: &Spec, case: &mut Case) -> Vec<String> {
     let today = spec.expand(case.seed, &Expansion::default()).knobs;
-    let is_needed = |name: &str| name == SUITE_MS || free_knobs().any(|free| free == name);
+    let is_needed = |name: &str| name == FIXED_LOAD_MS || free_knobs().any(|free| free == name);
     let unused =
         case.knobs.extract_if(.., |name, _| is_reserved(name) && !today.contains_key(name) && !is_needed(name));
     unused.map(|(name, value)| format!("removed knob `{name}` (was {value})")).collect()

@@ -71,7 +71,7 @@ pub fn read(path: &Path) -> Result<StoredCase, Unreadable> {
 
 /// Returns the command that the case in a file holds. A pipe has none, because a second reader would find it empty.
 #[cfg(feature = "cli")]
-pub fn command_of(path: &Path) -> Option<crate::stored::TestCommand> {
+pub fn command_of(path: &Path) -> Option<crate::stored::CaseCommand> {
     read(Some(path).filter(|path| path.is_file())?).ok()?.command
 }
 

@@ -32,7 +32,6 @@ use crate::memo::{Confirmations, Memo};
 use crate::real_inputs::RealInputs;
 use crate::request::RunRequest;
 use crate::search::Search;
-use crate::stored::TestCommand;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
@@ -50,7 +49,7 @@ pub struct Scenario {
     search: Box<dyn Search>,
     pub(crate) real_inputs: Option<RealInputs>,
     /// The command that its cases hold, with placeholders.
-    command: Option<TestCommand>,
+    command: Option<command::OwnCommand>,
     other_commands: Option<OtherCommands>,
     #[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only commands print a summary"))]
     pub(crate) notes: Vec<String>,
@@ -181,7 +180,7 @@ impl Scenario {
     /// Returns those of the signatures that belong to this scenario.
     pub(crate) fn own(&self, signatures: &BTreeSet<String>) -> BTreeSet<String> {
         let is_own =
-            |it: &&String| self.signatures.contains(it) || assertion(it, self.spec.suite()).as_ref() == Some(it);
+            |it: &&String| self.signatures.contains(it) || assertion(it, self.spec.family()).as_ref() == Some(it);
         signatures.iter().filter(is_own).cloned().collect()
     }
 
@@ -295,12 +294,12 @@ pub(crate) struct UnknownProperty(String, Expected);
 pub(crate) fn named<'a>(
     names: impl IntoIterator<Item = &'a String>,
     known: &BTreeSet<String>,
-    suites: &[&str],
+    families: &[&str],
 ) -> Result<BTreeSet<String>, UnknownProperty> {
     let mut named = BTreeSet::new();
     for name in names {
         let is_named = |signature: &&String| *signature == name || property_of(signature) == name;
-        let assertions = suites.iter().filter_map(|suite| assertion(name, suite));
+        let assertions = families.iter().filter_map(|family| assertion(name, family));
         let mut found = known.iter().filter(is_named).cloned().chain(assertions).peekable();
         if found.peek().is_none() {
             return Err(UnknownProperty(name.clone(), Expected::one_of(known)));
@@ -310,8 +309,8 @@ pub(crate) fn named<'a>(
     Ok(named)
 }
 
-/// Returns the signature of an assertion in this suite. Only a run tells which ones a program has, so each name counts.
-fn assertion(name: &str, suite: &str) -> Option<String> {
-    let name = name.strip_prefix(suite).and_then(|rest| rest.strip_prefix("::")).unwrap_or(name);
-    name.starts_with(ASSERTION_PREFIX).then(|| format!("{suite}::{name}"))
+/// Returns the signature of an assertion in this family. Only a run tells which ones a program has, so each name counts.
+fn assertion(name: &str, family: &str) -> Option<String> {
+    let name = name.strip_prefix(family).and_then(|rest| rest.strip_prefix("::")).unwrap_or(name);
+    name.starts_with(ASSERTION_PREFIX).then(|| format!("{family}::{name}"))
 }

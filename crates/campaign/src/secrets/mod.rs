@@ -34,8 +34,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::{LazyLock, Once, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-pub use self::placeholders::MissingSecret;
-pub(crate) use self::placeholders::unnamed;
+pub use self::placeholders::{MissingSecret, unnamed};
 pub use self::values::Origin;
 use self::values::{Found, Grounds, Values};
 
@@ -137,13 +136,16 @@ fn note_shell() {
 }
 
 /// Returns a command with a placeholder for each secret, and notes these secrets. A second call changes nothing.
-pub(crate) fn with_placeholders(command: &str) -> String {
+pub fn with_placeholders(command: &str) -> String {
     note_shell();
     values_mut().with_placeholders(command)
 }
 
 /// Returns a command with the secret for each placeholder.
-pub(crate) fn filled(command: &str) -> Result<String, MissingSecret> {
+///
+/// # Errors
+/// Returns the variable that is missing.
+pub fn filled(command: &str) -> Result<String, MissingSecret> {
     values().filled(command)
 }
 

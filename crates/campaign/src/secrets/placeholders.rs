@@ -104,7 +104,7 @@ pub(super) fn places(text: &str) -> impl Iterator<Item = Range<usize>> {
 }
 
 /// Returns a command whose placeholders have no names.
-pub(crate) fn unnamed(command: &str) -> String {
+pub fn unnamed(command: &str) -> String {
     places(command).fold(command.to_owned(), |text, place| text.replace(&command[place], REFERENCE))
 }
 

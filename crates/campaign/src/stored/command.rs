@@ -1,83 +1,18 @@
-//! The command of a project's tests. A case holds the one that has found it, and runs with that one.
-
-use std::convert::Infallible;
+//! The command line that has chosen the load of a case. A case holds the one that has found it, and runs with that one.
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use crate::secrets::{self, MissingSecret};
+use crate::secrets;
 
-/// The tests that a command line has chosen. In a case, each secret is a placeholder such as `[secret:API_TOKEN]`.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case", deny_unknown_fields)]
-#[non_exhaustive]
-pub enum TestCommand {
-    /// The clients or the suite of the scenario file.
-    File,
-    /// The value of `--suite`.
-    Suite(String),
-    /// The command of `squall test`.
-    Test {
-        /// Its words, as a shell takes them.
-        line: String,
-        /// Its directory, relative to the root of the project.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
-        directory: String,
-    },
-    /// The tests of `cargo squall test`.
-    Cargo {
-        /// The options for cargo.
-        options: Vec<String>,
-        /// The arguments of the test programs, as a shell takes them.
-        filter: String,
-    },
-}
+/// A command in the terms of the program that builds the scenario. Each secret in it is a placeholder such as `[secret:API_TOKEN]`.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct CaseCommand(pub Value);
 
-impl TestCommand {
-    /// Replaces each secret by a placeholder. From now on, all output masks these secrets.
-    #[must_use]
-    pub fn with_placeholders(&self) -> TestCommand {
-        let Ok(command) = self.edited(|text| Ok::<_, Infallible>(secrets::with_placeholders(text)));
-        command
-    }
-
-    /// Replaces each placeholder by its secret.
-    ///
-    /// # Errors
-    /// Returns the variable that is missing.
-    pub fn with_secrets(&self) -> Result<TestCommand, MissingSecret> {
-        self.edited(secrets::filled)
-    }
-
-    /// Whether both name the same files and directories, so that a name such as `test_add` means one test in both.
-    pub(crate) fn has_operands_of(&self, other: &TestCommand) -> bool {
-        let operands = |command: &TestCommand| match command {
-            TestCommand::Test { line, directory } => {
-                let words = secrets::unnamed(line);
-                let words = words.split_whitespace().filter(|word| !word.starts_with('-') && !word.contains('='));
-                words.chain([directory.as_str()]).map(str::to_owned).collect()
-            }
-            _ => Vec::new(),
-        };
-        operands(self) == operands(other)
-    }
-
+impl CaseCommand {
     /// Whether both differ at most in their secrets, which have other names on another machine.
-    pub(crate) fn is_like(&self, other: &TestCommand) -> bool {
-        let [own, other] = [self, other].map(|it| it.edited(|text| Ok::<_, Infallible>(secrets::unnamed(text))));
-        own == other
-    }
-
-    fn edited<E>(&self, edit: impl Fn(&str) -> Result<String, E>) -> Result<TestCommand, E> {
-        Ok(match self {
-            TestCommand::File => TestCommand::File,
-            TestCommand::Suite(text) => TestCommand::Suite(edit(text)?),
-            TestCommand::Test { line, directory } => {
-                TestCommand::Test { line: edit(line)?, directory: directory.clone() }
-            }
-            TestCommand::Cargo { options, filter } => TestCommand::Cargo {
-                options: options.iter().map(|option| edit(option)).collect::<Result<_, E>>()?,
-                filter: edit(filter)?,
-            },
-        })
+    pub(crate) fn is_like(&self, other: &CaseCommand) -> bool {
+        secrets::unnamed(&self.0.to_string()) == secrets::unnamed(&other.0.to_string())
     }
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use shrink::Shrunk;
 use sim::{Case, Disks, Identity, Learned, Mode, Network, NodeId, Plan, Salts, Seed, ServerCauses, Settings, Workload};
 
-pub use self::command::TestCommand;
+pub use self::command::CaseCommand;
 use crate::triage::SweptFault;
 
 /// The format number of new cases, and the newest readable one.
@@ -23,7 +23,7 @@ pub struct StoredCase {
     /// The run as data.
     pub case: Case,
     /// The tests that have found it; `None` for a scenario in Rust, and for an older case.
-    pub command: Option<TestCommand>,
+    pub command: Option<CaseCommand>,
     /// The expected result.
     pub expect: Expect,
     /// The origin; `None` for a case that was only expanded from a seed.
@@ -184,7 +184,7 @@ struct Document {
     format: u32,
     scenario: String,
     #[serde(default, skip_serializing_if = "is_default")]
-    command: Option<TestCommand>,
+    command: Option<CaseCommand>,
     seed: Seed,
     salts: Salts,
     expect: Expect,

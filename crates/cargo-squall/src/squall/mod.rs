@@ -9,13 +9,14 @@ use std::process::{self, ExitCode};
 use std::{env, fs};
 
 use campaign::cli::Exit;
-use campaign::{Expected, TestCommand, cli, with_command, with_other_commands};
+use campaign::{CaseCommand, Expected, cli, with_other_commands};
 use scenario_file::{Init, SUITE, ScenarioFile};
 
 use self::line::{Command, Line, OnFile};
 use crate::error::Error;
 use crate::flaky::{TestOptions, replace_by};
 use crate::project;
+use crate::test_command::TestCommand;
 use crate::workload::{Workload, command_of, shippable, test_here};
 
 /// The variable with the path of the scenario file. `twin` starts this program again with other arguments, and so do the nodes.
@@ -190,8 +191,8 @@ fn run_in_bundle(command: OnFile, file: ScenarioFile) -> ExitCode {
         OnFile::Test { .. } => unreachable!("its command is in a variable"),
         OnFile::Exec(exec) => exec.main("squall", file.build()),
         OnFile::Common(command) => {
-            let refuse = |_: &TestCommand| Err(Error::OtherSuite);
-            let scenario = with_other_commands(with_command(file.build(), &tests), refuse);
+            let refuse = |_: &CaseCommand| Err(Error::OtherSuite);
+            let scenario = with_other_commands(tests.attach_to(file.build()), refuse);
             workload.run(command, "squall", &shown, &[scenario]).into()
         }
     }

@@ -427,7 +427,7 @@ impl<'a> Sweep<'a> {
         // The short keys show which names are random.
         points.sort_by_key(|sighting| sighting.name.len());
         for Sighting { name, count, at, spread } in points {
-            if let Some(database) = at.database() {
+            if let Some(database) = at.queried_group() {
                 self.databases.insert(database.to_owned());
                 self.database_nodes.extend(at.callee());
                 self.applications.extend((!at.concerns_a_client()).then(|| at.group().to_owned()));

@@ -5,7 +5,7 @@ use std::mem;
 use std::sync::Arc;
 
 use campaign::search::{Proposal, Survey};
-use sim::knobs::{PREEMPTION_PPM, SUITE_MS};
+use sim::knobs::{FIXED_LOAD_MS, PREEMPTION_PPM};
 use sim::sweep::{Occurrence, PointLog, Sighting};
 use sim::{CHOICE_PREFIX, Case, Expansion, Hex, Outcome, PlanStyle, RequestId, Seed, Spec, Time, content_hash, mix};
 
@@ -126,7 +126,7 @@ impl RunObservations {
 
 /// Whether a project's own tests are the workload.
 pub(super) fn has_suite(spec: &Spec) -> bool {
-    spec.knobs.iter().any(|knob| knob.name == SUITE_MS)
+    spec.knobs.iter().any(|knob| knob.name == FIXED_LOAD_MS)
 }
 
 /// Returns the case of the calm run before a seed. Both have the same boot seed, so they can share a warm-up.
@@ -181,7 +181,7 @@ impl Variant {
     pub(crate) fn calm(spec: &Spec, expansion: &Expansion, index: u64, first: Seed) -> Vec<Variant> {
         let Some(case) = calm_case(spec, expansion, first) else { return Vec::new() };
         // The seed selects among the occurrences of each point, which should differ between campaigns.
-        let seed = if case.knobs.contains_key(SUITE_MS) { first } else { case.seed };
+        let seed = if case.knobs.contains_key(FIXED_LOAD_MS) { first } else { case.seed };
         let cases = settings::covering(spec, expansion, &case);
         let are_several = cases.len() > 1;
         let calm =

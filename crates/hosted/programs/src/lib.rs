@@ -22,6 +22,7 @@
 //! | `vocabulary` | the types in events, and the packets of the simulated network |
 //! | `operation` | the type of the answer to each operation |
 //! | `record` | facts and operations that a program records |
+//! | `run_state` | state that the checks of a run share with its processes |
 //! | `diagnostics` | a program's output, errors and backtraces |
 //! | `postgres` | how Squall finds and initialises PostgreSQL |
 //! | `user_cache` | the folder for unpacked images and analysed executables |
@@ -40,6 +41,7 @@ pub mod launch;
 pub mod operation;
 pub mod postgres;
 pub mod record;
+pub mod run_state;
 mod steps;
 pub mod stock;
 pub mod storage;

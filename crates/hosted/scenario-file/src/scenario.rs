@@ -18,7 +18,9 @@ use programs::launch::setup::BootSettings;
 use programs::stock::DiskAssumption;
 use programs::supervision::known;
 use programs::vocabulary::Vocabulary;
-use sim::knobs::{BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS};
+use sim::knobs::{
+    BULK_BYTES, BULK_BYTES_MAX, DATE_S, FIXED_LOAD_MS, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX,
+};
 use sim::labels::RECOVERY;
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
@@ -96,7 +98,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         }
         if let Some((suite, _)) = &description.suite {
             let ms = suite.duration().map_or(0, |duration| duration.as_millis() as u64).max(1);
-            builder = builder.knob(SUITE_MS, ms..=ms);
+            builder = builder.knob(FIXED_LOAD_MS, ms..=ms);
         }
         for (goal, seeds) in goals(&description) {
             builder = builder.rare_goal(goal, seeds);

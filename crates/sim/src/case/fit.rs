@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use crate::case::knobs::{self, CRASH_MODEL, DATE_S, INSTRUMENTED, Row, Scope, THREAD_SCHEDULE, free_knobs};
+use crate::case::knobs::{self, CRASH_MODEL, DATE_S, Row, Scope, THREAD_SCHEDULE, free_knobs};
 use crate::case::labels::is_reserved;
 use crate::case::model::{Case, Item, Settings};
 use crate::case::spec::Spec;
@@ -121,12 +121,10 @@ impl<'a> Knobs<'a> {
                 && values.get(name).is_some_and(|value| *value > 0)
                 && self.0.iter().all(|knob| knob.name != name)
         };
-        lacks(knobs::SUITE_MS)
-            .then(|| "the case needs the suite with which it was found: give the key `suite` or --suite".to_owned())
+        let needed = knobs::TABLE.iter().find_map(|row| row.needs.filter(|_| lacks(row.name)));
+        needed
+            .map(|needed| format!("the case needs {needed}"))
             .or_else(|| unknown.map(|name| format!("unknown knob `{name}`")))
-            .or_else(|| {
-                lacks(INSTRUMENTED).then(|| "the case needs the build of `cargo squall --instrument`".to_owned())
-            })
             .or_else(|| self.wrong_value(values))
     }
 

@@ -24,6 +24,8 @@ pub struct Row {
     pub(crate) is_shrunk: bool,
     /// Whether the boot seed draws it, because a running cluster cannot change it.
     pub(crate) is_of_boot: bool,
+    /// What a case with a value above 0 needs, if its scenario lacks the knob.
+    pub(crate) needs: Option<&'static str>,
 }
 
 /// The cases that have a knob.
@@ -37,8 +39,16 @@ pub enum Scope {
     Declared,
 }
 
-const DEFAULT: Row =
-    Row { name: "", meaning: "", scope: Scope::Declared, off: 0, max: None, is_shrunk: false, is_of_boot: false };
+const DEFAULT: Row = Row {
+    name: "",
+    meaning: "",
+    scope: Scope::Declared,
+    off: 0,
+    max: None,
+    is_shrunk: false,
+    is_of_boot: false,
+    needs: None,
+};
 
 /// Declares a constant and a [`Row`] for each knob. The braces have the fields that differ from `DEFAULT`.
 macro_rules! knobs {
@@ -107,7 +117,10 @@ knobs! {
     /// In a Redis Cluster, the built-in client adds this number to its keys, which moves them to other shards. At 0 it adds none.
     KEY_SUFFIX = "sim.key_suffix" { max: Some(u64::MAX), is_of_boot: true }
     /// The time that a test suite took without faults when the case was drawn. Only the cases of a scenario with a suite have it.
-    SUITE_MS = "sim.suite_ms" { max: Some(u64::MAX) }
+    FIXED_LOAD_MS = "sim.suite_ms" {
+        max: Some(u64::MAX),
+        needs: Some("the suite with which it was found: give the key `suite` or --suite")
+    }
     /// The limit for the delays that a fresh seed of `squall test` adds between two results of tests.
     MAX_STALL_NS = "sim.max_stall_ns" { max: Some(u64::MAX) }
     /// At 1, these delays include what Linux hardly ever does: split writes on loopback, and spurious wake-ups.
@@ -163,7 +176,7 @@ knobs! {
     /// The chance that a process finds the pages in the cache that its predecessor could not write back.
     FAILED_PAGES_PPM = "sim.os.failed_pages_ppm" {}
     /// At 1, threads also switch within the code of a program. Only an instrumented build can run such a case.
-    INSTRUMENTED = "sim.os.instrumented" { scope: Scope::Free }
+    INSTRUMENTED = "sim.os.instrumented" { scope: Scope::Free, needs: Some("the build of `cargo squall --instrument`") }
 }
 
 /// Begins the name of a knob that removes some faults from the sweep. The rest of the name is their word in `faults.without`.

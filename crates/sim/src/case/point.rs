@@ -104,8 +104,8 @@ pub struct Passage {
     pub peer: Option<NodeId>,
     /// The TCP connection of a message, by a number that both ends know.
     pub connection: Option<u64>,
-    /// The group of the receiver, if the message is a query to a database.
-    pub database: Option<String>,
+    /// The group of the receiver, if the message asks it for the sender's data.
+    pub queried_group: Option<String>,
     /// Whether the message goes from a node to a node of another group.
     pub is_between_services: bool,
     /// A response has the purpose of its request.
@@ -209,7 +209,7 @@ impl Passage {
             key,
             peer: None,
             connection: None,
-            database: None,
+            queried_group: None,
             is_between_services: false,
             purpose: Purpose::Other,
             is_setup: false,
@@ -274,9 +274,9 @@ impl Occurrence {
         &self.passage.key.object
     }
 
-    /// The group of the database that it queries.
-    pub fn database(&self) -> Option<&str> {
-        self.passage.database.as_deref()
+    /// The [group](Passage::queried_group) that it queries.
+    pub fn queried_group(&self) -> Option<&str> {
+        self.passage.queried_group.as_deref()
     }
 
     /// Whether its message goes from a node to a node of another group.

@@ -23,7 +23,7 @@ pub struct Expansion {
 /// The specification of a scenario.
 #[derive(Clone, Debug)]
 pub struct Spec {
-    /// The name. The part before the first `/` is the suite.
+    /// The name. The part before the first `/` is the family.
     pub name: String,
     /// The number of nodes.
     pub nodes: RangeInclusive<u16>,
@@ -94,8 +94,8 @@ impl Spec {
         }
     }
 
-    /// The suite: the name up to the first `/`.
-    pub fn suite(&self) -> &str {
+    /// The family: the name up to the first `/`.
+    pub fn family(&self) -> &str {
         self.name.split('/').next().unwrap_or(&self.name)
     }
 

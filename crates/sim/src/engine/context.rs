@@ -8,6 +8,7 @@ use super::closures::NodeProperty;
 use super::configs::Configs;
 use super::disk::Kind;
 use super::halt::Halt;
+use super::learning::LoopRequest;
 use super::point_log::PointLog;
 use super::probe::Probe;
 use super::state_log::{Describer, StateLog};
@@ -54,6 +55,8 @@ pub struct RunContext {
     pub is_live: bool,
     /// What checks and processes share.
     pub shared: Shared,
+    /// Receives the loop with which the run [starts again](crate::repeat_with_loop). The engine sets it for each run.
+    pub loop_request: LoopRequest,
 }
 
 /// The settings that a test has made explicitly.

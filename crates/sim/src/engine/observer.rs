@@ -28,7 +28,7 @@ pub(crate) struct Observer {
     pub(crate) broken: Vec<BrokenProperty>,
     /// Whether the run has passed the moment of its [`Halt`](crate::Halt).
     pub(crate) is_halted: bool,
-    suite: Arc<str>,
+    family: Arc<str>,
     /// The signatures of the ignored properties.
     ignored: Arc<BTreeSet<String>>,
 }
@@ -55,7 +55,7 @@ pub(crate) struct Step {
 }
 
 impl Observer {
-    pub(crate) fn new(suite: &str, ignored: BTreeSet<String>) -> Observer {
+    pub(crate) fn new(family: &str, ignored: BTreeSet<String>) -> Observer {
         Observer {
             step: Step::default(),
             digest: Digest::START,
@@ -64,7 +64,7 @@ impl Observer {
             trace: None,
             broken: Vec::new(),
             is_halted: false,
-            suite: suite.into(),
+            family: family.into(),
             ignored: Arc::new(ignored),
         }
     }
@@ -148,7 +148,7 @@ impl Observer {
     }
 
     fn signature(&self, property: &str) -> String {
-        format!("{}::{property}", self.suite)
+        format!("{}::{property}", self.family)
     }
 
     #[cold]

@@ -13,7 +13,7 @@ use crate::case::spec::{Spec, is_hosted};
 use crate::engine::clock::Clock;
 use crate::engine::context::RunContext;
 use crate::engine::halt::HALTED;
-use crate::engine::learning::{is_asked, settle};
+use crate::engine::learning::{LoopRequest, settle};
 use crate::engine::outcome::{Activity, End, Outcome};
 use crate::engine::panics;
 use crate::engine::probe::Probe;
@@ -95,6 +95,7 @@ impl<T: Types> System<T> {
         options: &mut RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, CaseError> {
+        let context = &RunContext { loop_request: LoopRequest::default(), ..context.clone() };
         let mut disks = show.is_some().then(Vec::new);
         let mut attempt =
             |case: &Case, options: &mut RunOptions<'_>| self.attempt(context, script, case, options, &mut disks);
@@ -150,25 +151,26 @@ fn last_attempt(
     options: &mut RunOptions<'_>,
     attempt: &mut Attempt<'_>,
 ) -> Result<Outcome, CaseError> {
+    let request = &context.loop_request;
     if options.trace.is_none() && options.break_at.is_none() || !spec.has_executables {
-        return settle(case, &mut |case| attempt(case, options));
+        return settle(case, request, &mut |case| attempt(case, options));
     }
     let RunOptions { pulse, fates, until_heal, .. } = *options;
     if options.break_at.is_some() {
         let mut plain = RunOptions { pulse, until_heal, ..RunOptions::default() };
-        let first = settle(case, &mut |case| attempt(case, &mut plain))?;
+        let first = settle(case, request, &mut |case| attempt(case, &mut plain))?;
         let mut outcome = attempt(&case.clone().with_learned(&first), options)?;
         outcome.learned = first.learned;
         return Ok(outcome);
     }
     let RunOptions { trace: Some(trace), backtrace, .. } = options else { unreachable!("it has no debugger") };
     let (mut relay, is_live) = (Relay::default(), context.is_live);
-    let outcome = settle(case, &mut |case| {
+    let outcome = settle(case, request, &mut |case| {
         relay.begin_attempt();
         let mut keep = |record: &Record| {
             relay.take(record);
             // The next attempt goes on where this one breaks off.
-            if is_live && !is_asked() {
+            if is_live && !request.is_made() {
                 relay.pass(trace);
             }
         };

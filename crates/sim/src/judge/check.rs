@@ -197,7 +197,7 @@ pub trait Liveness<P: Protocol>: Clone + Send + Sync + 'static {
         WarmUp::Complete
     }
 
-    /// Adds the state that processes may read and change. A world calls this after `begin`, and each clone of a world again.
+    /// Adds the state that processes may read and change. A world calls this once, after `begin`.
     fn share_state(&self, shared: &mut Shared) {
         let _ = shared;
     }

@@ -15,7 +15,7 @@ use crate::vocabulary::{NodeId, Time, content_hash, is_of_engine, property_of};
 pub struct Finding {
     /// The class.
     pub class: Class,
-    /// `suite::property`. A smaller case must fail with the same signature, and campaigns group failures by it.
+    /// `family::property`. A smaller case must fail with the same signature, and campaigns group failures by it.
     pub signature: String,
     /// The process, if the violation concerns a single one.
     pub node: Option<NodeId>,

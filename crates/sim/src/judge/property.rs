@@ -64,7 +64,7 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
         WarmUp::Complete
     }
 
-    /// Adds the state that processes may read and change. A world calls this after `begin`, and each clone of a world again.
+    /// Adds the state that processes may read and change. A world calls this once, after `begin`.
     fn share_state(&self, shared: &mut Shared) {
         let _ = shared;
     }
@@ -134,7 +134,7 @@ checks_of_tuple!(A 0, B 1, C 2, D 3, E 4, F 5);
 /// A violated property. The engine makes a [`Finding`](crate::Finding) of the first one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BrokenProperty {
-    /// The property's name, without its suite.
+    /// The property's name, without its family.
     pub property: &'static str,
     /// What has gone wrong.
     pub claim: Claim,
@@ -157,7 +157,7 @@ impl BrokenProperty {
 /// A property with the number of its evaluations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Evaluated {
-    /// The property's name, without its suite.
+    /// The property's name, without its family.
     pub property: &'static str,
     /// Whether it is a liveness property.
     pub liveness: bool,
@@ -170,7 +170,7 @@ pub struct Evaluated {
 /// The recovery time of a liveness property.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Recovery {
-    /// The property's name, without its suite.
+    /// The property's name, without its family.
     pub property: &'static str,
     /// The time from the heal until the property held for good, or at least until its bound passed. It is never above
     /// the bound.

@@ -2,27 +2,32 @@
 
 use std::collections::BTreeMap;
 use std::panic::UnwindSafe;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use sim::{
-    Annex, BrokenProperty, Checks, Idle, Io, NodeId, Observed, Process, Refusal, RunContext, RunOptions, RunState,
-    Shared, Spec, StaticMajority, System, Time, World,
+    Annex, BrokenProperty, Checks, Idle, Io, NodeId, Observed, Process, Refusal, RunContext, RunOptions, Shared, Spec,
+    StaticMajority, System, Time, World,
 };
 
 use crate::rig::{Number, Numbers, Report, calm, run};
 
-/// Adds the annex to the sum at its boot, or else 1, and states the result.
-#[derive(Clone)]
+#[derive(Clone, Default)]
+struct Context {
+    /// What each boot adds, in place of 1.
+    step: Option<u64>,
+    sum: Arc<AtomicU64>,
+}
+
+/// Adds to the sum at its boot, and states the earlier one.
 struct Adds;
 
 impl Process for Adds {
     type Protocol = Numbers;
 
     fn boot(io: &mut Io<'_, Numbers>) -> Result<Adds, Refusal> {
-        let sum = {
-            let mut sum = io.shared().lock::<u64>().expect("the check shares its sum");
-            *sum += io.shared().annex.get::<u64>().unwrap_or(&1);
-            *sum
-        };
+        let Context { step, sum } = io.shared().annex.get().expect("the check shares its sum");
+        let sum = sum.fetch_add(step.unwrap_or(1), Relaxed);
         io.fact(Report("added", sum));
         Ok(Adds)
     }
@@ -38,21 +43,25 @@ impl Process for Adds {
 
 /// Appends a zero to the sum at each fact.
 #[derive(Clone, Default)]
-struct Shifts(RunState<u64>);
+struct Shifts(Arc<AtomicU64>);
 
 impl Checks<Numbers> for Shifts {
+    fn begin(&mut self, _: &sim::Case) {
+        self.0 = Arc::default();
+    }
+
     fn observe(&mut self, observed: &Observed<'_, Numbers>, _: &mut Vec<BrokenProperty>) {
         if observed.fact().is_some() {
-            *self.0.lock() *= 10;
+            self.0.store(self.0.load(Relaxed) * 10, Relaxed);
         }
     }
 
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
-        goals.insert("sum", *self.0.lock());
+        goals.insert("sum", self.0.load(Relaxed));
     }
 
     fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.0);
+        shared.annex.edit::<Context>().sum = Arc::clone(&self.0);
     }
 }
 
@@ -72,24 +81,9 @@ fn processes_and_a_check_share_a_state_that_each_run_begins_anew() {
 #[test]
 fn processes_get_the_annex_of_their_run() {
     let mut context = RunContext::default();
-    context.shared.annex = Annex::new(7_u64);
+    context.shared.annex = Annex::new(Context { step: Some(7), ..Context::default() });
     let outcome = system().run_in(&context, None, &calm(3), &mut RunOptions::default(), None).unwrap();
     assert_eq!(outcome.reached["sum"], 7770);
-}
-
-#[test]
-fn cloned_world_goes_on_with_its_own_copy_of_the_state() {
-    let boot_next = |world: &mut World<Sums>| {
-        let boot = world.earliest().unwrap();
-        world.fire(boot);
-        world.digest()
-    };
-    let mut original = World::new(&system(), &calm(3)).unwrap();
-    boot_next(&mut original);
-    let mut branch = original.clone();
-    for _ in 0..2 {
-        assert_eq!(boot_next(&mut original), boot_next(&mut branch));
-    }
 }
 
 #[test]

@@ -18,8 +18,8 @@ impl Process for Learns {
         let known = io.case().learned.spin_loops.len();
         io.fact(Report("knows", known as u64));
         match io.id().number() {
-            2 if known < 2 => sim::repeat_with_loop(spin(known as u32)),
-            3 if io.nodes().len() > 3 => sim::repeat_with_loop(spin(0)),
+            2 if known < 2 => sim::repeat_with_loop(spin(known as u32), &io.context().loop_request),
+            3 if io.nodes().len() > 3 => sim::repeat_with_loop(spin(0), &io.context().loop_request),
             3 if known == 2 => panic!("knows too much"),
             _ => Ok(Learns),
         }

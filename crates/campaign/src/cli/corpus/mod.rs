@@ -49,7 +49,7 @@ impl Context<'_> {
     }
 
     /// Lists the cases of other scenarios, so a renamed scenario does not silently lose its cases. `cargo squall` knows all scenarios in
-    /// Rust. For any other program, the cases of an unknown suite may belong to a neighbour, so they do not change the exit code.
+    /// Rust. For any other program, the cases of an unknown family may belong to a neighbour, so they do not change the exit code.
     pub(super) fn unclaimed_by(&self, names: &[String]) -> CommandResult {
         let mut unclaimed: BTreeMap<PathBuf, (u64, bool)> = BTreeMap::new();
         for path in corpus::list_all(&self.place.corpus).map_err(|error| self.unlisted("", error))? {
@@ -77,8 +77,8 @@ impl Context<'_> {
                 "sim: {}: no scenario here is called `{name}`, so {never}",
                 self.place.shown(&directory).display()
             );
-            let suite = |name: &str| name.split('/').next().unwrap_or_default().to_owned();
-            if (is_of_rust && self.program.host.is_some()) || names.iter().any(|known| suite(known) == suite(&name)) {
+            let family = |name: &str| name.split('/').next().unwrap_or_default().to_owned();
+            if (is_of_rust && self.program.host.is_some()) || names.iter().any(|known| family(known) == family(&name)) {
                 exit = Exit::Corpus;
             }
         }

@@ -372,7 +372,7 @@ where
         self.checker(name, EachFact::new(holds))
     }
 
-    /// Adds a safety property. The signature of its violation is `suite::name`.
+    /// Adds a safety property. The signature of its violation is `family::name`.
     ///
     /// [`checks`](Self::checks) adds a set of properties, and [`call_checker`](Self::call_checker) one for the calls of actors.
     /// [`check`](Self::check) runs the test.
@@ -456,10 +456,10 @@ where
         let mut context = RunContext::default();
         let ignored_settings = test.ignored(&system.spec);
         let (further, script) = test.install(&mut system.spec, &mut context);
-        let signatures = signatures(system.spec.suite(), &system.properties(), &closures, further);
+        let signatures = signatures(system.spec.family(), &system.properties(), &closures, further);
         context.node_properties = Arc::new(AssertUnwindSafe(closures));
         let known = signatures.iter().cloned().collect();
-        system.spec.ignored_properties = match named(&system.spec.ignored_properties, &known, &[system.spec.suite()]) {
+        system.spec.ignored_properties = match named(&system.spec.ignored_properties, &known, &[system.spec.family()]) {
             Ok(ignored) => ignored,
             // Not in a closure: the panic would report its location in place of the caller's.
             Err(problem) => panic!("scenario `{}`: {problem}", system.spec.name),
@@ -529,7 +529,7 @@ where
 }
 
 fn signatures(
-    suite: &str,
+    family: &str,
     checked: &[Evaluated],
     closures: &[NodeProperty],
     further: Vec<&'static str>,
@@ -541,7 +541,7 @@ fn signatures(
             names.push(name);
         }
     }
-    names.into_iter().map(|name| format!("{suite}::{name}")).collect()
+    names.into_iter().map(|name| format!("{family}::{name}")).collect()
 }
 
 impl Room {

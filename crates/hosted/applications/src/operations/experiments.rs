@@ -10,7 +10,7 @@ use fault_sweep::make_calm;
 use fault_sweep::tally::Doubt;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::{Store, Transcript};
-use sim::knobs::SUITE_MS;
+use sim::knobs::FIXED_LOAD_MS;
 use sim::{Case, NodeId, Outcome, Spec, Time};
 
 use super::disturbed::{DisturbedRun, locate};
@@ -84,7 +84,7 @@ pub(super) fn carry_out(
 impl Experiments<'_> {
     pub(super) fn calm_case(&self) -> Case {
         let mut case = without_faults(self.spec, &self.run.case);
-        if case.mode.is_calm && case.knobs.contains_key(SUITE_MS) {
+        if case.mode.is_calm && case.knobs.contains_key(FIXED_LOAD_MS) {
             make_calm(self.spec, &mut case);
             case.mode.is_brief = true;
         }

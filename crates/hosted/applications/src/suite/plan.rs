@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::knobs::SUITE_MS;
+use sim::knobs::FIXED_LOAD_MS;
 use sim::sample::below;
 use sim::{Case, Time, content_hash, mix};
 
@@ -13,7 +13,7 @@ const PLANNED_MAX: usize = 3;
 
 /// Gives the last client its passes, if the case has a suite.
 pub fn plan(case: &mut Case) {
-    let Some(length_ns) = case.knobs.get(SUITE_MS).map(|ms| ms.saturating_mul(1_000_000)) else { return };
+    let Some(length_ns) = case.knobs.get(FIXED_LOAD_MS).map(|ms| ms.saturating_mul(1_000_000)) else { return };
     let draw = |label, index| mix(mix(case.seed.0, content_hash(label)), index);
     let mut onsets_ns = Vec::from_iter(case.plan.outages().map(|outage| outage.start.as_nanos()));
     onsets_ns.sort_by_key(|onset_ns| draw("onset", *onset_ns));

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use programs::host::context::HostContext;
 use programs::host::transcript::{Call, Transcript};
+use programs::run_state::RunState;
 use programs::vocabulary::Vocabulary;
 use sim::{
     Action, BrokenProperty, Case, Checks, DependencyFault, Event, Family, FaultKind, Item, NodeId, Observed, PlanEvent,
-    RunState, Shared, Time,
+    Shared, Time,
 };
 
 use super::SuiteContext;

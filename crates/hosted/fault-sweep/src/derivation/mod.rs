@@ -8,7 +8,7 @@ mod tests;
 use std::ops::RangeInclusive;
 
 use sim::explaining::{Stream, nanos};
-use sim::knobs::{BULK_BYTES, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
+use sim::knobs::{BULK_BYTES, FIXED_LOAD_MS, OPERATION_MIX, VERSIONS_BEHIND};
 use sim::sweep::{HEAL_HORIZON_NS, Occurrence, SweepRules, ids, restarts, sync_ns, vanishings};
 use sim::{
     Action, Case, Cue, DependencyFault, Fault, FaultKind, Item, ItemOutcome, NodeId, Point, RequestId, Seed, Site,
@@ -77,7 +77,7 @@ pub(crate) enum Sequel {
 
 /// Gives a case without faults little load, and a length that reveals slow timers, as far as its scenario allows that.
 pub fn make_calm(spec: &Spec, case: &mut Case) {
-    let suite_ns = case.knobs.get(SUITE_MS).map(|ms| ms.saturating_mul(MILLISECOND));
+    let suite_ns = case.knobs.get(FIXED_LOAD_MS).map(|ms| ms.saturating_mul(MILLISECOND));
     let wanted_ns = CALM_NS.max(suite_ns.unwrap_or(0).saturating_add(RECOVERY_NS));
     let (rules, wanted) = (rules(spec), Time::from_nanos(wanted_ns).max(Time::from_duration(*spec.safety.start())));
     // The times of test commands depend on the heal.

@@ -34,16 +34,11 @@ use super::supervised::ClusterStartup;
 use crate::checks::answers::AnswerCounter;
 use crate::checks::assertions::{self, AssertionChecker};
 use crate::checks::linearizability::Linearizable;
-use crate::checks::malformed::{self, MalformedRecordCheck};
+use crate::checks::malformed;
 use crate::context::{ProgramContext, version_position};
 use crate::diagnostics::ending::failure_of;
 use crate::host::blueprint::{BootArguments, ProcessBlueprint, SetupFn, Setups, SupervisedProcesses};
-use crate::host::containers::ContainerTracker;
-use crate::host::context::{HostContext, LogReset};
-use crate::host::conversations::ConnectionTableReset;
-use crate::host::first_start::FirstStartTracker;
-use crate::host::shared::exported_files;
-use crate::host::stranded::{ClientConnectionsReset, is_stranded};
+use crate::host::context::{FreshContext, HostContext, exported_files, is_stranded};
 use crate::host::{Hosted, choices, real_files};
 use crate::launch::fingerprints;
 use crate::launch::inputs::RealFileTree;
@@ -51,6 +46,7 @@ use crate::launch::layout::ClusterLayout;
 use crate::launch::nurseries::{self, RelaunchCommand};
 use crate::launch::setup::Setup;
 use crate::record;
+use crate::run_state::RunState;
 use crate::supervision::known::KnownFailure;
 use crate::supervision::sign::ReadySignal;
 use crate::vocabulary::Vocabulary;
@@ -537,13 +533,9 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let has_linked_clients = matches!(mains.client, EntryPoint::Linked(_));
         // A warm-up brings its own property `recovery`.
         let answers = AnswerCounter::new(has_linked_clients && !starts.has_warm_up());
-        let first_starts = (
-            FirstStartTracker::new(has_executables && layout.hosts.is_none()),
-            ContainerTracker::default(),
-            (LogReset, ConnectionTableReset, ClientConnectionsReset(has_linked_clients)),
-        );
-        let scenario =
-            builder.checks((answers, AssertionChecker, (MalformedRecordCheck::default(), first_starts))).build();
+        let can_have_init = has_executables && layout.hosts.is_none();
+        let fresh = FreshContext { can_have_init, has_linked_clients, malformed_records: RunState::default() };
+        let scenario = builder.checks((answers, AssertionChecker, fresh)).build();
         let is_scripted = scenario.spec().is_scripted;
         let scenario = scenario.with_context(|context| {
             context.awaited_clients = has_linked_clients.then_some(is_stranded);

@@ -13,20 +13,22 @@ use campaign::{BoxedBuilder, Scenario, boxed};
 use os::message::{Exit, Stream};
 use sim::labels::RECOVERY;
 use sim::{
-    BoxedChecks, Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunState, Shared, Time,
-    WarmUp, after_warm_up,
+    BoxedChecks, Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, Shared, Time, WarmUp,
+    after_warm_up,
 };
 
 use super::start::{GroupStartup, StartupSettings};
 use crate::context::ProgramContext;
 use crate::host::Hosted;
 use crate::host::blueprint::{Setups, SupervisedProcesses, take_calls};
+use crate::host::context::HostContext;
 use crate::host::event::ServerEvent;
 use crate::host::exit::ExitVerdict;
 use crate::host::supervisor::{Supervisor, SupervisorAction};
 use crate::launch::fingerprints::CopiedFiles;
 use crate::launch::layout::ClusterLayout;
 use crate::launch::setup::Setup;
+use crate::run_state::{RunState, StateSlot};
 use crate::supervision::health::HealthReaction;
 use crate::supervision::known::{self, KnownFailureRule};
 use crate::supervision::policy::NodePolicy;
@@ -133,7 +135,7 @@ struct SharedStartupState {
 }
 
 fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut SharedStartupState) -> T) -> T {
-    match io.shared().lock() {
+    match HostContext::of(io.shared()).states.progress().and_then(StateSlot::lock) {
         Some(mut run) => action(&mut run),
         // A program without a warm-up has nothing to wait for.
         None => action(&mut SharedStartupState::default()),
@@ -280,7 +282,7 @@ impl Liveness<Vocabulary> for NodeRecoveryProperty {
     }
 
     fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.run);
+        HostContext::edit(shared).states.share_progress(&self.run);
     }
 
     fn readiness(&self) -> WarmUp {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use os::disk::DiskOutput;
 use sim::{Io, NodeId};
 
+use crate::run_state::StateSlot;
 use crate::vocabulary::Vocabulary;
 
 /// The traffic and the writes of one run. `runtime::gaps` reads them.
@@ -84,48 +85,50 @@ impl DiskUseOfRequests {
     }
 }
 
-pub(crate) fn on_data(from: NodeId, io: &Io<'_, Vocabulary>) {
-    let Some(mut activity) = io.shared().lock::<RunActivity>() else { return };
-    activity.has_traffic |= are_faults_on(io);
-    if from.is_client() == io.id().is_client() {
-        return;
-    }
-    activity.in_contact.insert(io.id());
-    let DiskUseOfRequests { open, counts, .. } = &mut activity.requests;
-    if from.is_client() {
-        open.entry((from, io.id())).or_default();
-    } else if let Some(effect) = open.remove(&(io.id(), from)) {
-        counts[effect as usize] += u64::from(!io.is_healed());
-    }
-}
-
-/// Notes that the command `check` starts inside this node.
-pub fn on_check(io: &Io<'_, Vocabulary>) {
-    if let Some(mut activity) = io.shared().lock::<RunActivity>() {
-        activity.requests.open.insert((io.id(), io.id()), DiskEffect::None);
-    }
-}
-
-pub(crate) fn on_disk(output: &DiskOutput, io: &Io<'_, Vocabulary>) {
-    let Some(mut activity) = io.shared().lock::<RunActivity>() else { return };
-    match output {
-        DiskOutput::Write(..) if io.id().is_client() => activity.has_notes |= !io.is_healed(),
-        DiskOutput::Write(..) => {
-            activity.has_stored |= !io.is_healed() && activity.in_contact.contains(&io.id());
-            activity.has_written |= are_faults_on(io);
-            activity.requests.on_effect(DiskEffect::Write);
+impl StateSlot<RunActivity> {
+    pub(crate) fn on_data(&self, from: NodeId, io: &Io<'_, Vocabulary>) {
+        let Some(mut activity) = self.lock() else { return };
+        activity.has_traffic |= are_faults_on(io);
+        if from.is_client() == io.id().is_client() {
+            return;
         }
-        DiskOutput::Sync { .. } if !io.id().is_client() => {
-            activity.has_synced = true;
-            activity.requests.on_effect(DiskEffect::Sync);
+        activity.in_contact.insert(io.id());
+        let DiskUseOfRequests { open, counts, .. } = &mut activity.requests;
+        if from.is_client() {
+            open.entry((from, io.id())).or_default();
+        } else if let Some(effect) = open.remove(&(io.id(), from)) {
+            counts[effect as usize] += u64::from(!io.is_healed());
         }
-        _ => {}
     }
-}
 
-pub(crate) fn on_port(io: &Io<'_, Vocabulary>) {
-    if let Some(mut activity) = io.shared().lock::<RunActivity>() {
-        activity.has_open_port = true;
+    /// Notes that the command `check` starts inside this node.
+    pub fn on_check(&self, io: &Io<'_, Vocabulary>) {
+        if let Some(mut activity) = self.lock() {
+            activity.requests.open.insert((io.id(), io.id()), DiskEffect::None);
+        }
+    }
+
+    pub(crate) fn on_disk(&self, output: &DiskOutput, io: &Io<'_, Vocabulary>) {
+        let Some(mut activity) = self.lock() else { return };
+        match output {
+            DiskOutput::Write(..) if io.id().is_client() => activity.has_notes |= !io.is_healed(),
+            DiskOutput::Write(..) => {
+                activity.has_stored |= !io.is_healed() && activity.in_contact.contains(&io.id());
+                activity.has_written |= are_faults_on(io);
+                activity.requests.on_effect(DiskEffect::Write);
+            }
+            DiskOutput::Sync { .. } if !io.id().is_client() => {
+                activity.has_synced = true;
+                activity.requests.on_effect(DiskEffect::Sync);
+            }
+            _ => {}
+        }
+    }
+
+    pub(crate) fn on_port(&self) {
+        if let Some(mut activity) = self.lock() {
+            activity.has_open_port = true;
+        }
     }
 }
 

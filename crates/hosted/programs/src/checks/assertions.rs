@@ -9,10 +9,11 @@ use sim::labels::RESERVED_PREFIX;
 use sim::sweep::{Passage, PointKey, PointKind, pass_point};
 use sim::{ASSERTION_PREFIX, BrokenProperty, Checks, Fact, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned};
 
-use super::malformed;
+use super::malformed::MalformedRecords;
 use super::records::{JsonSplitter, OutputChunk};
 use crate::diagnostics::ending::{give_up, shortened};
 use crate::record::{ProgramFact, Recorded};
+use crate::run_state::StateSlot;
 use crate::vocabulary::Vocabulary;
 
 pub const VARIABLE: &str = "ANTITHESIS_SDK_LOCAL_OUTPUT";
@@ -91,7 +92,12 @@ impl AssertionReader {
     }
 
     /// Takes one write to the device. Returns whether it has reported `setup_complete`.
-    pub(crate) fn hear(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) -> bool {
+    pub(crate) fn hear(
+        &mut self,
+        text: &[u8],
+        malformed: &StateSlot<MalformedRecords>,
+        io: &mut Io<'_, Vocabulary>,
+    ) -> bool {
         let mut is_set_up = false;
         for byte in text {
             let piece = self.records.push(*byte).or_else(|| self.records.catch_up());
@@ -103,13 +109,13 @@ impl AssertionReader {
                     line.squall_stop_faults.into_iter().for_each(|seconds| stop_faults(&seconds, io));
                     is_set_up |= line.antithesis_setup["status"] == "complete";
                 }
-                Some(Err(error)) => malformed::note(refusal(&text, &error.to_string()), io),
+                Some(Err(error)) => malformed.note(refusal(&text, &error.to_string()), io),
                 None if is_cut => {}
-                None => malformed::note(refusal(&text, ENDLESS), io),
+                None => malformed.note(refusal(&text, ENDLESS), io),
             }
         }
         let begun = Some(self.records.begun()).filter(|text| looks_whole(text));
-        malformed::suspect(begun.map(|text| refusal(text, ENDLESS)), io);
+        malformed.suspect(begun.map(|text| refusal(text, ENDLESS)), io);
         is_set_up
     }
 }

@@ -5,35 +5,40 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Caveats, Checks, Claim, Class, End, Finding, Io, NOT_SIMULATED, NodeId, Outcome, RunState, Shared};
+use sim::{Claim, Class, End, Finding, Io, NOT_SIMULATED, NodeId, Outcome};
 
+use crate::run_state::StateSlot;
 use crate::vocabulary::Vocabulary;
 
-/// Brings the first malformed record into the outcome of a run.
 #[derive(Clone, Default)]
-pub(crate) struct MalformedRecordCheck(RunState<MalformedRecords>);
-
-#[derive(Clone, Default)]
-struct MalformedRecords {
+pub(crate) struct MalformedRecords {
     first: Option<String>,
     /// For each boot of a process, the refusal of its last record, in case that never ends.
     suspected: BTreeMap<(NodeId, u32), String>,
 }
 
-/// `refusal` is a sentence without its subject.
-pub(super) fn note(refusal: String, io: &Io<'_, Vocabulary>) {
-    if let Some(mut refusals) = io.shared().lock::<MalformedRecords>() {
-        refusals.first.get_or_insert_with(|| format!("{} {refusal}", io.id()));
+impl MalformedRecords {
+    pub(crate) fn first_refusal(&self) -> Option<String> {
+        self.first.iter().chain(self.suspected.values()).next().cloned()
     }
 }
 
-/// Notes a refusal that holds unless this boot writes more.
-pub(super) fn suspect(refusal: Option<String>, io: &Io<'_, Vocabulary>) {
-    let Some(mut refusals) = io.shared().lock::<MalformedRecords>() else { return };
-    match refusal {
-        Some(refusal) => refusals.suspected.insert((io.id(), io.incarnation()), format!("{} {refusal}", io.id())),
-        None => refusals.suspected.remove(&(io.id(), io.incarnation())),
-    };
+impl StateSlot<MalformedRecords> {
+    /// `refusal` is a sentence without its subject.
+    pub(super) fn note(&self, refusal: String, io: &Io<'_, Vocabulary>) {
+        if let Some(mut refusals) = self.lock() {
+            refusals.first.get_or_insert_with(|| format!("{} {refusal}", io.id()));
+        }
+    }
+
+    /// Notes a refusal that holds unless this boot writes more.
+    pub(super) fn suspect(&self, refusal: Option<String>, io: &Io<'_, Vocabulary>) {
+        let Some(mut refusals) = self.lock() else { return };
+        match refusal {
+            Some(refusal) => refusals.suspected.insert((io.id(), io.incarnation()), format!("{} {refusal}", io.id())),
+            None => refusals.suspected.remove(&(io.id(), io.incarnation())),
+        };
+    }
 }
 
 /// Refuses a run with a malformed record. That also explains missing progress, because the record may be `setup_complete`.
@@ -43,16 +48,5 @@ pub(crate) fn settle(outcome: &mut Outcome) {
         let claim = Claim::NotSimulated(refusal.into());
         outcome.end =
             End::Failed(Box::new(Finding::new(Class::Panic, NOT_SIMULATED, claim, outcome.time, outcome.events)));
-    }
-}
-
-impl Checks<Vocabulary> for MalformedRecordCheck {
-    fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.0);
-    }
-
-    fn add_caveats(&self, caveats: &mut Caveats) {
-        let refusals = self.0.lock();
-        caveats.malformed_record = refusals.first.iter().chain(refusals.suspected.values()).next().cloned();
     }
 }

@@ -13,6 +13,7 @@ use os::zone::Zone;
 use serde::{Deserialize, Serialize};
 use sim::{Io, NodeId, OperationId, Shared};
 
+use super::calls::CallGraph;
 use super::contacts::ClientContactCounter;
 use super::errors::ErrorWatch;
 use super::points::{InjectionPoints, Recording};
@@ -26,6 +27,7 @@ use crate::launch::layout::ClusterLayout;
 use crate::launch::nurseries::RelaunchCommand;
 use crate::launch::runner::BootRunner;
 use crate::launch::setup::{BootSettings, InitialFile, ProcessLaunch, Setup};
+use crate::run_state::StateSlot;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::AddressOverrides;
 
@@ -115,6 +117,7 @@ pub(crate) struct PreparedProcess {
 pub(super) fn prepare(
     blueprint: Option<Arc<ProcessBlueprint>>,
     recording: &Recording,
+    calls: &StateSlot<CallGraph>,
     io: &mut Io<'_, Vocabulary>,
 ) -> PreparedProcess {
     let blueprint = blueprint.or_else(|| ProcessBlueprint::first_named(io.scenario())).unwrap_or_else(|| {
@@ -176,7 +179,7 @@ pub(super) fn prepare(
     let errors =
         (is_server && !place.is_client).then(|| ErrorWatch::new(program.clone(), place.host().name.clone(), io));
     let is_of_harness = supervisor.as_ref().is_some_and(|it| it.is_workload() || (it.is_spared() && !it.is_server()));
-    let points = InjectionPoints::new(layout, is_of_harness, recording, io);
+    let points = InjectionPoints::new(layout, is_of_harness, recording, calls, io);
     points.iter().for_each(|points| points.on_boot(redis::has_memory_limit(&launch, &files), io));
     PreparedProcess {
         errors: errors.flatten(),

@@ -37,8 +37,9 @@ impl Hosted {
     ) -> Hosted {
         let context = HostContext::of(io.shared());
         let watch = context.real_files.as_deref();
-        super::vanished::on_boot(io);
-        super::stranded::on_boot(io);
+        let states = &context.states;
+        states.vanished_clients.on_boot(io);
+        states.client_connections.on_boot(io);
         let PreparedProcess {
             process,
             hosts,
@@ -53,7 +54,7 @@ impl Hosted {
             contacts,
             points,
             errors,
-        } = prepare(context.blueprint.clone(), &context.recording, io);
+        } = prepare(context.blueprint.clone(), &context.recording, &states.calls, io);
         add_work(io, BOOT_WORK);
         choices::decide_failed_pages(io);
         io.set_finished(false);
@@ -63,15 +64,15 @@ impl Hosted {
         let gets_hints = is_executable && container.image.is_none() && container.project.is_none() && is_watched;
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
-        let (share, shared) = VolumeHandle::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
+        let (share, shared) = VolumeHandle::join(&states.volumes, &container.runtime.mounts, &hosts[0].0, io).unzip();
         let is_client = io.id().is_client() || supervisor.as_ref().is_some_and(|it| it.is_workload());
-        let presence = zone
-            .as_mut()
-            .filter(|_| !is_client)
-            .and_then(|zone| RunningContainerGuard::enter(addresses.of(io.id()), is_executable, zone, io));
+        let presence = zone.as_mut().filter(|_| !is_client).and_then(|zone| {
+            RunningContainerGuard::enter(&states.containers, addresses.of(io.id()), is_executable, zone, io)
+        });
         let mut hosted = Hosted {
             own: io.id(),
             addresses,
+            states: states.clone(),
             transport: ProcessChannel::new(process, started_ns, context.snapshot_requests.clone(), io),
             exit_policy: ExitPolicy::new(container.stop_signal),
             keys,
@@ -93,10 +94,13 @@ impl Hosted {
                 .clone()
                 .zip(context.recording.transcript.clone())
                 .map(|(experiment, transcript)| Participant::new(experiment, transcript, is_client, io)),
-            incident: context.incident.as_ref().and_then(|incident| errors::alarm_of_judged(incident, io)),
+            incident: context
+                .incident
+                .as_ref()
+                .and_then(|incident| errors::alarm_of_judged(incident, &states.final_incident, io)),
             contacts,
             points,
-            conversations: ConnectionTracker::new(io),
+            conversations: ConnectionTracker::new(&states.connections, io),
             proxy: FaultProxy::default(),
             captions,
             listener: context.listener.clone(),

@@ -50,11 +50,8 @@ pub(super) fn learn<P: Protocol>(Suspect { head, body, is_alone, .. }: Suspect, 
     let head = inspector::cheapest_site(head, body);
     let stored = Location { file: stored_identity(head.file), ..head };
     if !is_alone && !known.contains(&stored) && known.len() < LOOPS_MAX {
-        sim::repeat_with_loop(SpinLoop {
-            file_hash: stored.file,
-            address: inspector::address(head),
-            offset: head.offset,
-        });
+        let spin = SpinLoop { file_hash: stored.file, address: inspector::address(head), offset: head.offset };
+        sim::repeat_with_loop(spin, &io.context().loop_request);
     }
     format!("a thread spins without end in {}{doubt}", inspector::place(head))
 }

@@ -13,20 +13,17 @@ use std::time::Duration;
 
 use os::message::Input;
 use os::zone::Zone;
-use sim::{Checks, Io, RunState, Shared};
+use sim::Io;
 
+use crate::run_state::{RunState, StateSlot};
 use crate::vocabulary::Vocabulary;
 
 /// Each start takes this time. That of a container with a port lasts until it listens again.
 const START: Duration = Duration::from_secs(1);
 
-/// Keeps the state of a run across boots.
-#[derive(Clone, Default)]
-pub(crate) struct ContainerTracker(RunState<ContainerStates>);
-
 /// A container counts as running until its first boot, because those of one moment start together.
-#[derive(Clone, Default)]
-struct ContainerStates {
+#[derive(Default)]
+pub(super) struct ContainerStates {
     absent: BTreeMap<Ipv4Addr, DownReason>,
     /// Those that have ever opened a port.
     servers: BTreeSet<Ipv4Addr>,
@@ -49,21 +46,16 @@ pub(super) struct RunningContainerGuard {
     known: Vec<Ipv4Addr>,
 }
 
-impl Checks<Vocabulary> for ContainerTracker {
-    fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.0);
-    }
-}
-
 impl RunningContainerGuard {
     /// Clients and workloads do not enter. They keep all names, so that their errors are those of the service.
     pub(super) fn enter(
+        states: &StateSlot<ContainerStates>,
         own: Ipv4Addr,
         runs: bool,
         zone: &mut Zone,
         io: &Io<'_, Vocabulary>,
     ) -> Option<RunningContainerGuard> {
-        let states = io.shared().state()?;
+        let states = states.state()?;
         let mut presence = RunningContainerGuard { own, states, awaits_port: false, known: Vec::new() };
         presence.awaits_port = {
             let mut states = presence.lock();

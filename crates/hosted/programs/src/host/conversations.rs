@@ -11,10 +11,9 @@ use decoders::{ConnectionDecoder, DecodedMessage, Session, Side};
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
 use sim::sweep::{FaultPlace, watches_points};
-use sim::{Caption, Checks, DependencyFaults, Io, RunState, SegmentKind, Shared, Time};
+use sim::{Caption, DependencyFaults, Io, SegmentKind, Time};
 
-use super::calls::CallGraph;
-use super::vanished::VanishedClients;
+use crate::run_state::{RunState, StateSlot};
 use crate::vocabulary::Vocabulary;
 
 /// The messages that a report shows of one segment.
@@ -23,21 +22,9 @@ const SHOWN_MAX: usize = 4;
 /// The last segments of each side whose texts are kept for their retransmission.
 const TEXTS_MAX: usize = 16;
 
-/// Gives each attempt at a run a place for its connections.
-#[derive(Clone, Copy)]
-pub(crate) struct ConnectionTableReset;
+pub(super) type ConnectionTable = BTreeMap<Connection, TrackedConnection>;
 
-impl Checks<Vocabulary> for ConnectionTableReset {
-    fn share_state(&self, shared: &mut Shared) {
-        shared.add(&RunState::<ConnectionTable>::default());
-        shared.add(&RunState::<CallGraph>::default());
-        shared.add(&RunState::<VanishedClients>::default());
-    }
-}
-
-type ConnectionTable = BTreeMap<Connection, TrackedConnection>;
-
-struct TrackedConnection {
+pub(super) struct TrackedConnection {
     server: Ipv4Addr,
     /// The boot of that server, and the number of its bytes modulo 2³².
     acceptor: u32,
@@ -88,9 +75,9 @@ pub(super) struct ConnectionTracker {
 }
 
 impl ConnectionTracker {
-    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<ConnectionTracker> {
+    pub(super) fn new(table: &StateSlot<ConnectionTable>, io: &Io<'_, Vocabulary>) -> Option<ConnectionTracker> {
         let is_for_report = sim::takes_notes() && RunRequest::of(io.shared()).is_for_report;
-        let shared = io.shared().state().filter(|_| is_for_report || watches_points(io))?;
+        let shared = table.state().filter(|_| is_for_report || watches_points(io))?;
         Some(ConnectionTracker { shared, is_for_report })
     }
 

@@ -14,6 +14,7 @@ use super::alarm::Alarm;
 use super::exit::ExitVerdict;
 use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats, LoggedError, Severity, is_filler, quoted};
 use crate::diagnostics::streams::LineBuffers;
+use crate::run_state::StateSlot;
 use crate::vocabulary::Vocabulary;
 
 /// A program can take this long from an error to its exit.
@@ -373,13 +374,18 @@ pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
 #[derive(Clone, Default)]
 pub(crate) struct FinalIncident(pub(crate) Option<ServerError>);
 
-pub(super) fn alarm_of_judged(incident: &ServerError, io: &Io<'_, Vocabulary>) -> Option<Alarm> {
-    (incident.node == io.id()).then(|| Alarm::at(incident.time, io).unwrap_or_else(|| fail_as_judged(incident, io)))
+pub(super) fn alarm_of_judged(
+    incident: &ServerError,
+    last: &StateSlot<FinalIncident>,
+    io: &Io<'_, Vocabulary>,
+) -> Option<Alarm> {
+    (incident.node == io.id())
+        .then(|| Alarm::at(incident.time, io).unwrap_or_else(|| fail_as_judged(incident, last, io)))
 }
 
-pub(super) fn fail_as_judged(incident: &ServerError, io: &Io<'_, Vocabulary>) -> ! {
+pub(super) fn fail_as_judged(incident: &ServerError, last: &StateSlot<FinalIncident>, io: &Io<'_, Vocabulary>) -> ! {
     report_of_suite(incident.clone(), io);
-    if let Some(mut last) = io.shared().lock::<FinalIncident>() {
+    if let Some(mut last) = last.lock() {
         last.0 = Some(incident.clone());
     }
     fail(incident.clone(), io)

@@ -6,6 +6,7 @@
 //! | `boot` | the first message to that process |
 //! | `outputs` | what the engine does for each output of a step |
 //! | `context` | what the scenario and the judges give to the programs of a run |
+//! | `states` | the state that outlives the boots of a run |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
 //! | `script` | what a script can see of a node, and the requests of a client |
@@ -51,9 +52,9 @@ mod captions;
 pub mod choices;
 mod connections;
 mod contacts;
-pub(crate) mod containers;
+mod containers;
 pub mod context;
-pub(crate) mod conversations;
+mod conversations;
 pub mod delays;
 pub mod disk;
 mod disk_errors;
@@ -61,7 +62,7 @@ pub mod errors;
 pub mod event;
 pub mod exit;
 pub mod experiment;
-pub(crate) mod first_start;
+mod first_start;
 mod hidden_files;
 pub mod listener;
 mod obstacles;
@@ -74,7 +75,8 @@ mod redis;
 mod script;
 mod search_path;
 pub mod shared;
-pub(crate) mod stranded;
+pub mod states;
+mod stranded;
 pub mod supervisor;
 mod threads;
 pub mod transcript;
@@ -109,10 +111,11 @@ use self::proxy::{FaultProxy, SegmentFate};
 use self::script::VisibleState;
 use self::search_path::MissingProgramWatch;
 use self::shared::VolumeHandle;
+use self::states::HostStates;
 use self::supervisor::{LineBufferedSupervisor, SupervisorAction};
 pub use self::transport::SnapshotRequests;
 use self::transport::{ProcessChannel, is_healed};
-use crate::checks::{activity, assertions};
+use crate::checks::assertions;
 use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host};
 use crate::diagnostics::output::ProcessOutput;
 use crate::diagnostics::sanitizer::{Report, ReportScanner};
@@ -133,6 +136,7 @@ const BOOT_WORK: u64 = 5_000;
 pub struct Hosted {
     own: NodeId,
     addresses: AddressOverrides,
+    states: HostStates,
     transport: ProcessChannel,
     exit_policy: ExitPolicy,
     keys: SettingLocations,
@@ -222,7 +226,7 @@ impl Process for Hosted {
         }
         connections::follow(from, &packet, &[], io);
         if let os::packet::Packet::Segment(_, segment) = &incoming {
-            stranded::on_receive(segment, io);
+            self.states.client_connections.on_receive(segment, io);
         }
         self.receive(from, incoming, io);
     }
@@ -274,7 +278,7 @@ impl Process for Hosted {
                 }
                 Interference::FailDependency { fault, connection, place } => {
                     if fault.is_vanishing() {
-                        vanished::on_vanishing(connection, io);
+                        self.states.vanished_clients.on_vanishing(connection, io);
                     }
                     return self.proxy.expect(fault, connection, place);
                 }
@@ -358,7 +362,7 @@ impl Hosted {
     fn receive(&mut self, from: NodeId, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
         self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
         if contacts::has_data(&packet) {
-            activity::on_data(from, io);
+            self.states.activity.on_data(from, io);
         }
         if !from.is_client() && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
@@ -419,6 +423,7 @@ impl Hosted {
             self.incident = Some(alarm.unless_due(io).unwrap_or_else(|| {
                 errors::fail_as_judged(
                     HostContext::of(io.shared()).incident.as_ref().expect("it has set the alarm"),
+                    &self.states.final_incident,
                     io,
                 )
             }));
@@ -485,7 +490,7 @@ impl Hosted {
         self.printed.finish(io);
         if matches!(ending, ExitVerdict::Failed | ExitVerdict::Undeclared) {
             self.give_hints(self.search_path.iter().flat_map(MissingProgramWatch::explain_failure).collect(), io);
-            first_start::on_failure(io);
+            self.states.first_starts.on_failure(io);
         }
         self.exit_policy.stop(exit, ending, io);
     }
@@ -534,7 +539,7 @@ impl Hosted {
         add_work(io, STEP_WORK + u64::from(pause.calls));
         io.set_has_children(pause.has_children);
         if pause.has_children {
-            first_start::on_children(io);
+            self.states.first_starts.on_children(io);
         }
         if let Some(supervision) = &mut self.supervision {
             supervision.on_spin(pause.spins_in, io);

@@ -9,8 +9,7 @@ use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;
 use super::event::ServerEvent;
 use super::listener::OutputEvent;
-use super::{Hosted, connections, contacts, delays, first_start, hidden_files, obstacles, script, visit};
-use crate::checks::activity;
+use super::{Hosted, connections, contacts, delays, hidden_files, obstacles, script, visit};
 use crate::checks::assertions::pass_goal;
 use crate::diagnostics::ending::{give_up, shortened};
 use crate::record::{ProgramFact, ProgramMessage, is_returned};
@@ -56,14 +55,14 @@ impl Hosted {
                 if let DiskOutput::Failed(file, _) = output {
                     self.exit_policy.on_disk_error(file);
                 }
-                activity::on_disk(&output, io);
+                self.states.activity.on_disk(&output, io);
                 self.show_write(&output);
                 self.points.iter_mut().for_each(|points| points.on_disk(&output, io));
                 self.disk.carry_out(output, io.file_system());
             }
             Output::Shared(report) => {
                 if let Act::Change(change) = &report.act {
-                    activity::on_disk(change, io);
+                    self.states.activity.on_disk(change, io);
                     self.show_write(change);
                     self.points.iter_mut().for_each(|points| points.on_shared(&report.path, change, io));
                 }
@@ -84,8 +83,8 @@ impl Hosted {
             Output::Job(visit::JOB, output) => visit::hear(output, io),
             Output::Job(job, output) => self.hear_job(job, &output, io),
             Output::Listening { address, .. } => {
-                activity::on_port(io);
-                first_start::on_port(io);
+                self.states.activity.on_port();
+                self.states.first_starts.on_port(io);
                 self.presence.iter_mut().for_each(RunningContainerGuard::on_port);
                 self.tell(ServerEvent::Port(address), io);
             }
@@ -98,7 +97,7 @@ impl Hosted {
             | Output::Stacks(_)
             | Output::Scheduled => {}
             Output::Asserted(text) => {
-                if self.assertions.hear(&text, io) {
+                if self.assertions.hear(&text, &self.states.malformed_records, io) {
                     self.supervision.iter_mut().for_each(|it| it.supervisor.on_setup(io));
                 }
             }
@@ -229,7 +228,7 @@ impl Hosted {
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
             decoded = conversations.on_send(*peer, segment, io);
             if matches!(segment.content, os::packet::Content::Finish | os::packet::Content::Reset) {
-                super::vanished::on_close(segment.connection.fingerprint(), io);
+                self.states.vanished_clients.on_close(segment.connection.fingerprint(), io);
             }
             if let Some(points) = &mut self.points {
                 points.on_segment(*peer, segment, &decoded, io);
@@ -242,7 +241,7 @@ impl Hosted {
             self.addresses
                 .owner(*peer)
                 .into_iter()
-                .for_each(|receiver| super::stranded::on_send(receiver, segment, io));
+                .for_each(|receiver| self.states.client_connections.on_send(receiver, segment, io));
         }
         match wire::outgoing(packet, &self.addresses) {
             Some((PacketDestination::One(receiver), packet)) => {

@@ -14,7 +14,9 @@ use super::step::{ACKNOWLEDGED, COMMITS, OPENS, WorkloadProgress};
 use super::workload::{BATCH_KEYS, KNOBS, SCALE};
 use crate::builder::program::{Program, blocking_program};
 use crate::host::Hosted;
+use crate::host::context::HostContext;
 use crate::launch::setup::Setup;
+use crate::run_state::StateSlot;
 use crate::vocabulary::Vocabulary;
 
 /// Starts the crash test of an engine. `sim-seeds/NAME` contains its stored cases.
@@ -154,6 +156,7 @@ impl<K: Checks<Vocabulary>> CrashTest<K> {
 
 /// Tells a process where the last one has ended.
 fn setup(shared: &Shared) -> Setup {
-    let progress = shared.lock::<WorkloadProgress>().map(|progress| *progress).unwrap_or_default();
+    let progress = HostContext::of(shared).states.progress::<WorkloadProgress>().and_then(StateSlot::lock);
+    let progress = progress.map(|progress| *progress).unwrap_or_default();
     Setup::new().dir(FOLDER).args(progress.to_arguments())
 }

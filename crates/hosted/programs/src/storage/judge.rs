@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sim::{
-    BrokenProperty, Case, Checks, Death, Evaluated, Event, Extent, Flaw, Observed, ProcessEvent, RunState, Shared,
-    Time, Witness, interned,
+    BrokenProperty, Case, Checks, Death, Evaluated, Event, Extent, Flaw, Observed, ProcessEvent, Shared, Time, Witness,
+    interned,
 };
 
 use super::history::{Anomaly, BatchHistory};
 use super::plan::is_first_start;
 use super::step::{Checksum, KeyChecksum, Method, Step, WorkloadProgress};
+use crate::host::context::HostContext;
+use crate::run_state::RunState;
 use crate::vocabulary::Vocabulary;
 
 const OPENS: &str = "opens";
@@ -63,7 +65,7 @@ impl Checks<Vocabulary> for StorageChecker {
     }
 
     fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.progress);
+        HostContext::edit(shared).states.share_progress(&self.progress);
     }
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<BrokenProperty>) {

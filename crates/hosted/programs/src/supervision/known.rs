@@ -8,11 +8,13 @@ use std::sync::Arc;
 use campaign::{Acceptance, IncidentKind, IncidentRules, Scenario, ServerError, Severity, with_incident_rules};
 use sim::{
     ASSERTION_PREFIX, BrokenProperty, Caveats, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome,
-    ProcessEvent, RunState, Shared, is_of_engine, property_of,
+    ProcessEvent, Shared, is_of_engine, property_of,
 };
 
 use super::pattern::TextPattern;
+use crate::host::context::HostContext;
 use crate::host::errors::FinalIncident;
+use crate::run_state::RunState;
 use crate::vocabulary::Vocabulary;
 
 /// The property by which a known failure silences an incident of any kind.
@@ -182,15 +184,19 @@ struct OutputMatches {
     matched: BTreeSet<(NodeId, String)>,
 }
 
-/// Takes a line of a node or a client.
-pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
-    let Some(mut heard) = io.shared().lock::<OutputMatches>() else { return };
-    let OutputMatches { failures, matched } = &mut *heard;
-    for known in failures.iter().filter(|known| known.concerns(io.id())) {
-        if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
-            matched.insert((io.id(), known.name.clone()));
+impl OutputMatches {
+    fn hear(&mut self, id: NodeId, line: &str) {
+        for known in self.failures.iter().filter(|known| known.concerns(id)) {
+            if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
+                self.matched.insert((id, known.name.clone()));
+            }
         }
     }
+}
+
+/// Takes a line of a node or a client.
+pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
+    HostContext::of(io.shared()).states.on_line.iter().for_each(|on_line| on_line(io.id(), line));
 }
 
 pub fn listener(failures: &Arc<[KnownFailureRule]>) -> KnownOutputCheck {
@@ -242,8 +248,9 @@ fn was_printed(name: &str, blamed: Option<NodeId>, outcome: &Outcome) -> bool {
 
 impl Checks<Vocabulary> for KnownOutputCheck {
     fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.0);
-        shared.add(&self.1);
+        let (states, matches) = (&mut HostContext::edit(shared).states, self.0.share());
+        states.on_line = Some(Arc::new(move |id, line| matches.lock().iter_mut().for_each(|it| it.hear(id, line))));
+        states.final_incident = self.1.share();
     }
 
     /// A program prints nothing before the event of its boot.

@@ -11,9 +11,9 @@ use clients::{Program, Task as ClientTask};
 use os::message::{Exit, JobId, JobOutput, Stream};
 use programs::context::{ProgramContext, call_ordinals};
 use programs::diagnostics::ending::after_line;
+use programs::host::context::HostContext;
 use programs::host::exit::ExitVerdict;
 use programs::host::supervisor::{Supervisor, SupervisorAction};
-use programs::host::vanished;
 use programs::launch::setup::{BootSettings, Setup};
 use programs::supervision::known;
 use programs::supervision::reported::state;
@@ -335,7 +335,8 @@ impl Supervisor for ClientSupervisor {
             }
             ClientStage::Working => self.work(io),
             ClientStage::Resting
-                if progress::with(io, |progress| progress.is_at_rest()) && !vanished::may_occupy_a_server(io) =>
+                if progress::with(io, |progress| progress.is_at_rest())
+                    && !HostContext::of(io.shared()).states.vanished_clients.may_occupy_a_server(io) =>
             {
                 self.start(ClientStage::Checking, "check", io)
             }

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use programs::checks::activity::{DiskEffect, RunActivity};
+use programs::host::context::HostContext;
+use programs::run_state::RunState;
 use programs::vocabulary::Vocabulary;
 use sim::{
-    BrokenProperty, Case, Caveats, Checks, Event, Fact, Gap, NodeId, Observed, PlanEvent, ProcessEvent, RunState,
-    Shared, Time,
+    BrokenProperty, Case, Caveats, Checks, Event, Fact, Gap, NodeId, Observed, PlanEvent, ProcessEvent, Shared, Time,
 };
 
 use super::properties::CHECK_PASSED;
@@ -98,7 +99,7 @@ impl Checks<Vocabulary> for VacuousRunCheck {
     }
 
     fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.activity);
+        HostContext::edit(shared).states.activity = self.activity.share();
     }
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<BrokenProperty>) {

@@ -2,7 +2,7 @@
 
 use super::{Draw, MILLISECOND, SECOND};
 use crate::case::ids;
-use crate::case::knobs::{SIGTERM_PPM, SUITE_MS, WITHOUT_VANISHING_CLIENT};
+use crate::case::knobs::{FIXED_LOAD_MS, SIGTERM_PPM, WITHOUT_VANISHING_CLIENT};
 use crate::case::model::{Action, Cue, DependencyFault, Item, Trigger, When};
 use crate::case::parts::{Fault, FaultKind, Point, Target};
 use crate::case::point::{FIRST_REQUEST, REQUEST_OF_CLIENT};
@@ -14,11 +14,11 @@ use crate::vocabulary::{NodeId, PPM, Time};
 const SEEDS_PPM: u32 = PPM / 4;
 
 impl Spec {
-    /// Whether clients can vanish. The requests of a suite are its tests, and twenty lost ones would only fail twenty tests.
+    /// Whether clients can vanish. A fixed load checks each of its responses, so twenty lost requests would only fail twenty checks.
     pub fn has_vanishing_clients(&self, expansion: &Expansion) -> bool {
         self.allows(FaultKind::SessionReset, expansion)
             && self.may_be_zero(WITHOUT_VANISHING_CLIENT)
-            && self.knob(SUITE_MS).is_none()
+            && self.knob(FIXED_LOAD_MS).is_none()
     }
 
     /// Whether a process can get its stop signal.

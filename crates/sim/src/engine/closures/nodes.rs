@@ -22,7 +22,7 @@ const STATE_SHOWN: usize = 400;
 /// A closure over the running nodes.
 #[derive(Clone)]
 pub struct NodeProperty {
-    /// The name, without its suite.
+    /// The name, without its family.
     pub name: &'static str,
     /// The bound of a liveness property.
     within: Option<Duration>,

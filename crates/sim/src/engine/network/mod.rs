@@ -34,14 +34,14 @@ use crate::engine::outcome::Fates;
 use crate::vocabulary::{Address, Channel, Hex, Mixer, NodeId, Payload, Time};
 
 /// A directed link, by the positions of its sender and its receiver.
-pub(crate) type Route = (usize, usize);
+pub(crate) type LinkEnds = (usize, usize);
 
 /// The network of a run.
 #[derive(Clone)]
 pub(crate) struct Network {
     /// The processes, by position.
     ids: Vec<NodeId>,
-    /// By route: `[from * processes + to]`.
+    /// By link: `[from * processes + to]`.
     links: Vec<Link>,
     weather: Weather,
     /// The messages whose fate the plan states, by link, tag and occurrence; each with the position of its item.
@@ -106,21 +106,21 @@ impl Network {
     }
 
     /// States the fate of one message.
-    pub(crate) fn plan(&mut self, route: Route, tag: u64, occurrence: u32, item: usize, fate: Fate) {
-        self.planned.insert((self.index(route), tag, occurrence), (item as u32, fate));
+    pub(crate) fn plan(&mut self, ends: LinkEnds, tag: u64, occurrence: u32, item: usize, fate: Fate) {
+        self.planned.insert((self.index(ends), tag, occurrence), (item as u32, fate));
     }
 
     /// Decides the fate of a new message.
     #[inline(always)]
-    pub(crate) fn send(&mut self, mixer: &Mixer, now: Time, route: Route, message: &impl Payload) -> (Sent, Passage) {
-        let (index, tag, channel) = (self.index(route), message.tag(), message.channel());
+    pub(crate) fn send(&mut self, mixer: &Mixer, now: Time, ends: LinkEnds, message: &impl Payload) -> (Sent, Passage) {
+        let (index, tag, channel) = (self.index(ends), message.tag(), message.channel());
         let link = &mut self.links[index];
         let mut sent = Sent { tag, occurrence: link.tags.count(tag), session: 0 };
         if link.cuts > 0 {
             return (sent, Passage::stopped_by(FaultKind::Partition));
         }
         if channel == Channel::Stream {
-            match self.session(route) {
+            match self.session(ends) {
                 Some(session) => sent.session = session,
                 None => return (sent, Passage::stopped_by(FaultKind::SessionReset)),
             }
@@ -134,7 +134,7 @@ impl Network {
             passage = pipes.pass(now, index, message.len(), channel, passage);
         }
         if self.fates.is_some() {
-            self.keep_fate(route, sent, passage);
+            self.keep_fate(ends, sent, passage);
         }
         if channel == Channel::Stream {
             self.put_in_order(now, index, &mut passage);
@@ -143,8 +143,8 @@ impl Network {
     }
 
     /// Keeps a message until the clog on its link ends.
-    pub(crate) fn hold(&mut self, route: Route, sent: Sent, passage: Passage, message: u32, len: u32) {
-        let (link, session, len) = (self.index(route), sent.session, passage.item.is_none().then_some(len));
+    pub(crate) fn hold(&mut self, ends: LinkEnds, sent: Sent, passage: Passage, message: u32, len: u32) {
+        let (link, session, len) = (self.index(ends), sent.session, passage.item.is_none().then_some(len));
         let Passage { latency_ns: Some(latency_ns), again_after_ns, .. } = passage else { return };
         self.pipes().hold(Held { link, message, len, session, latency_ns, again_after_ns });
     }
@@ -163,8 +163,8 @@ impl Network {
 
     /// Whether the session is over that a message was sent in.
     #[inline]
-    pub(crate) fn is_over(&self, route: Route, sent: Sent) -> bool {
-        sent.session > 0 && self.session(route) != Some(sent.session)
+    pub(crate) fn is_over(&self, ends: LinkEnds, sent: Sent) -> bool {
+        sent.session > 0 && self.session(ends) != Some(sent.session)
     }
 
     /// Keeps the fates of messages from here on.
@@ -220,53 +220,53 @@ impl Network {
     /// Whether no link is cut or clogged.
     pub(crate) fn is_whole(&self) -> bool {
         let processes = 0..self.ids.len();
-        let mut routes = processes.clone().flat_map(|from| processes.clone().map(move |to| (from, to)));
-        routes.all(|route| !self.is_cut(route) && !self.is_clogged(route))
+        let mut links = processes.clone().flat_map(|from| processes.clone().map(move |to| (from, to)));
+        links.all(|ends| !self.is_cut(ends) && !self.is_clogged(ends))
     }
 
     /// Cuts each of these links once more.
-    pub(crate) fn cut(&mut self, now: Time, routes: &[Route]) -> Consequences {
-        routes.iter().for_each(|route| self.link(*route).cuts += 1);
+    pub(crate) fn cut(&mut self, now: Time, links: &[LinkEnds]) -> Consequences {
+        links.iter().for_each(|ends| self.link(*ends).cuts += 1);
         self.end_cut_sessions(now)
     }
 
     /// Takes back one cut of each of these links.
-    pub(crate) fn mend(&mut self, now: Time, routes: &[Route]) -> Consequences {
-        for route in routes {
-            let cuts = &mut self.link(*route).cuts;
+    pub(crate) fn mend(&mut self, now: Time, links: &[LinkEnds]) -> Consequences {
+        for ends in links {
+            let cuts = &mut self.link(*ends).cuts;
             *cuts = cuts.checked_sub(1).expect("a link is mended as often as it was cut");
         }
-        routes.iter().filter_map(|route| self.next_session(now, *route)).collect()
+        links.iter().filter_map(|ends| self.next_session(now, *ends)).collect()
     }
 
     /// Clogs each of these links once more.
-    pub(crate) fn clog(&mut self, routes: &[Route]) {
-        for route in routes {
-            let link = self.index(*route);
+    pub(crate) fn clog(&mut self, links: &[LinkEnds]) {
+        for ends in links {
+            let link = self.index(*ends);
             self.pipes().clog(link);
         }
     }
 
     /// Takes back one clog of each of these links.
-    pub(crate) fn unclog(&mut self, now: Time, routes: &[Route]) -> Consequences {
-        for route in routes {
-            let link = self.index(*route);
+    pub(crate) fn unclog(&mut self, now: Time, links: &[LinkEnds]) -> Consequences {
+        for ends in links {
+            let link = self.index(*ends);
             self.pipes().unclog(link);
         }
         self.release(now)
     }
 
     /// Calms the network, and mends and unclogs the links among the healed processes; `cut_for_good` are cut all the same.
-    pub(crate) fn heal(&mut self, now: Time, healed: &[usize], cut_for_good: &[Route]) -> Consequences {
+    pub(crate) fn heal(&mut self, now: Time, healed: &[usize], cut_for_good: &[LinkEnds]) -> Consequences {
         self.weather.calm();
         self.planned.clear();
         self.separate_outsiders(healed);
-        for route in healed.iter().flat_map(|from| healed.iter().map(|to| (*from, *to))) {
-            self.link(route).cuts = 0;
-            let link = self.index(route);
+        for ends in healed.iter().flat_map(|from| healed.iter().map(|to| (*from, *to))) {
+            self.link(ends).cuts = 0;
+            let link = self.index(ends);
             self.pipes.iter_mut().for_each(|pipes| pipes.clear(link));
         }
-        cut_for_good.iter().for_each(|route| self.link(*route).cuts += 1);
+        cut_for_good.iter().for_each(|ends| self.link(*ends).cuts += 1);
         self.pipes.iter_mut().for_each(|pipes| pipes.widen());
         let mut consequences = self.release(now);
         consequences.extend(self.end_cut_sessions(now));
@@ -279,12 +279,12 @@ impl Network {
     /// Otherwise the heal would create topologies that no fault has made. An old leader could reach half of the healed nodes and no
     /// client. Or a node could disturb them forever through another outsider, without hearing their leader.
     fn separate_outsiders(&mut self, healed: &[usize]) {
-        let is_broken = |route| self.is_cut(route) || self.is_clogged(route);
+        let is_broken = |ends| self.is_cut(ends) || self.is_clogged(ends);
         let lacks_link = |one| healed.iter().any(|other| is_broken((one, *other)) || is_broken((*other, one)));
         let (far, near): (Vec<_>, Vec<_>) =
             (0..self.ids.len()).partition(|process| !healed.contains(process) && lacks_link(*process));
-        for route in far.iter().flat_map(|one| near.iter().flat_map(|other| [(*one, *other), (*other, *one)])) {
-            self.link(route).cuts += 1;
+        for ends in far.iter().flat_map(|one| near.iter().flat_map(|other| [(*one, *other), (*other, *one)])) {
+            self.link(ends).cuts += 1;
         }
     }
 
@@ -310,7 +310,7 @@ impl Network {
     }
 
     #[cold]
-    fn keep_fate(&mut self, (from, to): Route, sent: Sent, passage: Passage) {
+    fn keep_fate(&mut self, (from, to): LinkEnds, sent: Sent, passage: Passage) {
         let is_exact = self.link((from, to)).tags.are_exact();
         let (from, to, tag) = (self.ids[from], self.ids[to], Hex(sent.tag));
         let target = Target::Message { from, to, tag, occurrence: sent.occurrence };
@@ -334,8 +334,8 @@ impl Network {
         let processes = self.ids.len();
         let arrival = |Held { link, message, session, latency_ns, again_after_ns, .. }| {
             // A message of an old session will be dropped. It must not delay those of the new one.
-            let route = (link / processes, link % processes);
-            let sessions = self.sessions.as_mut().filter(|sessions| sessions.current(route) == Some(session));
+            let ends = (link / processes, link % processes);
+            let sessions = self.sessions.as_mut().filter(|sessions| sessions.current(ends) == Some(session));
             let latency_ns = sessions.map_or(latency_ns, |sessions| sessions.in_order(link, now, latency_ns));
             (now.plus_nanos(latency_ns), Consequence::Arrives { message, again_after_ns })
         };
@@ -348,7 +348,7 @@ impl Network {
         }
         let processes = self.ids.len();
         let pairs = (0..processes).flat_map(|one| (one + 1..processes).map(move |other| (one, other)));
-        let cut: Vec<Route> = pairs.filter(|pair| !self.is_connected(*pair)).collect();
+        let cut: Vec<LinkEnds> = pairs.filter(|pair| !self.is_connected(*pair)).collect();
         cut.into_iter().flat_map(|(one, other)| self.end_session(now, one, other)).collect()
     }
 
@@ -359,15 +359,15 @@ impl Network {
     }
 
     /// The next session between two processes, if no partition prevents it.
-    fn next_session(&self, now: Time, (one, other): Route) -> Option<(Time, Consequence)> {
+    fn next_session(&self, now: Time, (one, other): LinkEnds) -> Option<(Time, Consequence)> {
         let sessions = self.sessions.as_ref().filter(|_| one != other && self.is_connected((one, other)))?;
         Some((sessions.begins_at(now), Consequence::SessionBegins(one.min(other), one.max(other))))
     }
 
-    /// The number of the session that carries the streams of a route, if it is up.
-    fn session(&self, route: Route) -> Option<u32> {
+    /// The number of the session that carries the streams of a link, if it is up.
+    fn session(&self, ends: LinkEnds) -> Option<u32> {
         let sessions = self.sessions.as_ref().expect("a message is a stream only if `Payload::CHANNELS` says so");
-        sessions.current(route)
+        sessions.current(ends)
     }
 
     fn pipes(&mut self) -> &mut Pipes {
@@ -376,25 +376,25 @@ impl Network {
     }
 
     /// Whether nothing cuts the links between two processes, either way.
-    fn is_connected(&self, (one, other): Route) -> bool {
+    fn is_connected(&self, (one, other): LinkEnds) -> bool {
         !self.is_cut((one, other)) && !self.is_cut((other, one))
     }
 
-    fn is_cut(&self, route: Route) -> bool {
-        self.links[self.index(route)].cuts > 0
+    fn is_cut(&self, ends: LinkEnds) -> bool {
+        self.links[self.index(ends)].cuts > 0
     }
 
-    fn is_clogged(&self, route: Route) -> bool {
-        self.pipes.as_ref().is_some_and(|pipes| pipes.is_clogged(self.index(route)))
+    fn is_clogged(&self, ends: LinkEnds) -> bool {
+        self.pipes.as_ref().is_some_and(|pipes| pipes.is_clogged(self.index(ends)))
     }
 
-    fn link(&mut self, route: Route) -> &mut Link {
-        let index = self.index(route);
+    fn link(&mut self, ends: LinkEnds) -> &mut Link {
+        let index = self.index(ends);
         &mut self.links[index]
     }
 
     #[inline]
-    fn index(&self, (from, to): Route) -> usize {
+    fn index(&self, (from, to): LinkEnds) -> usize {
         from * self.ids.len() + to
     }
 }

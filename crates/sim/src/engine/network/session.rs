@@ -1,6 +1,6 @@
 //! Sessions: each carries the streams between two processes, in order.
 
-use super::Route;
+use super::LinkEnds;
 use crate::vocabulary::Time;
 
 /// All sessions of a run.
@@ -47,8 +47,8 @@ impl Sessions {
         now.plus_nanos(self.latency_max_ns.saturating_mul(2))
     }
 
-    /// The number of the session that messages of this route are sent in, if it is up.
-    pub(super) fn current(&self, (from, to): Route) -> Option<u32> {
+    /// The number of the session that messages of this link are sent in, if it is up.
+    pub(super) fn current(&self, (from, to): LinkEnds) -> Option<u32> {
         let session = self.sessions[self.index(from, to)];
         session.is_up().then_some(session.number)
     }

@@ -5,7 +5,7 @@
 //! when nothing prevents it any more, and after that.
 
 use super::{Due, Input, Shell, Slot, State};
-use crate::engine::network::{Consequence, Consequences, Route};
+use crate::engine::network::{Consequence, Consequences, LinkEnds};
 use crate::event::{Event, SessionEvent};
 use crate::judge::survival::Service;
 use crate::vocabulary::Link;
@@ -13,7 +13,7 @@ use crate::vocabulary::Link;
 impl dyn Shell {
     /// Heals the links among these processes. Permanent partitions stay.
     pub(super) fn heal_links(&mut self, healed: &[Slot]) {
-        let cut_for_good: Vec<Route> = self.cut_for_good().collect();
+        let cut_for_good: Vec<LinkEnds> = self.cut_for_good().collect();
         let now = self.now();
         let consequences = self.network.heal(now, healed, &cut_for_good);
         self.follow(consequences);
@@ -89,7 +89,7 @@ impl dyn Shell {
 
 impl State {
     /// The links that stay cut beyond the heal, as far as their items have struck.
-    pub(super) fn cut_for_good(&self) -> impl Iterator<Item = Route> + '_ {
+    pub(super) fn cut_for_good(&self) -> impl Iterator<Item = LinkEnds> + '_ {
         let outlasting = self.case.plan.items.iter().zip(&self.items).filter(|(item, _)| item.outlasts_heal);
         outlasting.flat_map(|(_, state)| state.links.iter().copied())
     }

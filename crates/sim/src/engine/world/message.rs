@@ -4,7 +4,7 @@ use std::mem::ManuallyDrop;
 
 use super::{Due, Input, PlainEvent, Slot, World};
 use crate::case::parts::{FaultKind, ItemOutcome};
-use crate::engine::network::{Passage, Route, Sent};
+use crate::engine::network::{LinkEnds, Passage, Sent};
 use crate::engine::system::Types;
 use crate::event::{Event, Taken};
 use crate::judge::survival::Service;
@@ -36,8 +36,8 @@ impl<S: Types> World<S> {
 
     /// Sends a message that met a fault or a plan item.
     #[inline(never)]
-    fn send_struck(&mut self, route: Route, index: u32, sent: Sent, mut passage: Passage) {
-        let (from, to) = route;
+    fn send_struck(&mut self, ends: LinkEnds, index: u32, sent: Sent, mut passage: Passage) {
+        let (from, to) = ends;
         let message = &self.flights.get(index).message;
         let damaged = passage.damage.and_then(|draw| message.corrupted(draw));
         if passage.damage.is_some() && damaged.is_none() {
@@ -58,7 +58,7 @@ impl<S: Types> World<S> {
         self.flights.launch(index, to as u16, sent);
         if passage.struck.contains(FaultKind::Clog) {
             let len = self.flights.get(index).message.len();
-            self.state.network.hold(route, sent, passage, index, len);
+            self.state.network.hold(ends, sent, passage, index, len);
         } else {
             self.depart(index, self.state.now().plus_nanos(latency_ns), passage.again_after_ns);
         }

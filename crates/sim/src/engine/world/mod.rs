@@ -551,17 +551,12 @@ where
     S::Client: Clone,
 {
     fn clone(&self) -> Self {
-        let (mut state, checks) = (self.state.clone(), self.checks.clone());
-        // The copied context still points to the state of the original's checks.
-        if state.cluster.context.shared.has_states() {
-            checks.share_state(&mut Arc::make_mut(&mut state.cluster).context.shared);
-        }
         World {
-            state,
+            state: self.state.clone(),
             flights: self.flights.clone(),
             residents: self.residents.clone(),
             effects: self.effects.clone(),
-            checks,
+            checks: self.checks.clone(),
             survival: self.survival.clone(),
         }
     }

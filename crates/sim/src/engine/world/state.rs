@@ -40,7 +40,7 @@ impl State {
         let ignored = &spec.ignored_properties | &case.ignored_properties;
         context.point_log.iter().for_each(|log| log.clear());
         let mut state = State {
-            observer: Observer::new(spec.suite(), ignored),
+            observer: Observer::new(spec.family(), ignored),
             // A script needs the last step of each node too.
             inspection: (spec.is_scripted || !context.node_properties.is_empty())
                 .then(|| Box::new(Inspection::new(Arc::clone(&context.node_properties)))),

@@ -12,7 +12,7 @@ use crate::case::operator::Membership;
 use crate::case::parts::{Fault, FaultKind, Harm, ItemOutcome, Point};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
-use crate::engine::network::Route;
+use crate::engine::network::LinkEnds;
 use crate::engine::process::Effect;
 use crate::engine::system::Types;
 use crate::event::{Event, PlanEvent};
@@ -32,7 +32,7 @@ pub(super) struct ItemState {
     /// The struck processes, each with its incarnation.
     pub(super) struck: Vec<(Slot, u32)>,
     /// The cut or clogged links.
-    pub(super) links: Vec<Route>,
+    pub(super) links: Vec<LinkEnds>,
     pub(super) message: Option<Message>,
     /// Whether it has struck only a child, a thread or a connection, so that there is no outage.
     pub(super) spares_process: bool,

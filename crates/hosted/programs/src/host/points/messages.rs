@@ -140,7 +140,11 @@ impl InjectionPoints {
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
             let (faults, place) = (faults.union(DependencyFaults::of_any_message(turn == Turn::Request)), *place);
             let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database };
-            self.pass(&sent, |passage| Passage { database, purpose, faults, unreal_faults, place, ..passage }, io);
+            self.pass(
+                &sent,
+                |passage| Passage { queried_group: database, purpose, faults, unreal_faults, place, ..passage },
+                io,
+            );
         }
         self.record(io, |transcript| match &segment.content {
             Content::Reset | Content::Finish => transcript.on_close(envelope, segment.content == Content::Reset),

@@ -21,9 +21,9 @@ use std::time::Duration;
 
 use os::disk::DiskOutput;
 use os::message::Stream;
-use sim::knobs::SUITE_MS;
+use sim::knobs::FIXED_LOAD_MS;
 use sim::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
-use sim::{Io, NodeId, RunState, Time};
+use sim::{Io, NodeId, Time};
 
 pub(crate) use self::files::FilePoints;
 pub use self::words::gist;
@@ -32,6 +32,7 @@ use super::periodic::RequestRecorder;
 use super::transcript::{SetupRequests, SharedTranscript, Transcript};
 use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats};
 use crate::launch::layout::ClusterLayout;
+use crate::run_state::{RunState, StateSlot};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::AddressOverrides;
 
@@ -72,6 +73,7 @@ impl InjectionPoints {
         layout: &ClusterLayout,
         is_of_harness: bool,
         recording: &Recording,
+        calls: &StateSlot<CallGraph>,
         io: &Io<'_, Vocabulary>,
     ) -> Option<InjectionPoints> {
         if !watches_points(io) {
@@ -81,9 +83,9 @@ impl InjectionPoints {
             _ if id.is_client() => CLIENT,
             name => name.unwrap_or("a node"),
         };
-        let (id, calls) = (io.id(), io.shared().state::<CallGraph>().unwrap_or_default());
+        let (id, calls) = (io.id(), calls.state().unwrap_or_default());
         let caller = match id.is_client() {
-            true if io.find_knob(SUITE_MS).is_some() && io.clients().last() == Some(&id) => CallerKind::Suite,
+            true if io.find_knob(FIXED_LOAD_MS).is_some() && io.clients().last() == Some(&id) => CallerKind::Suite,
             false if !is_of_harness => CallerKind::Application,
             _ => CallerKind::Harness,
         };

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use os::disk::{DiskOutput, Entry};
 use os::shared::Act;
+use sim::NodeId;
 use sim::file_system::Kind;
 use sim::sharing::SharedFile;
-use sim::{NodeId, Shared};
 
 use super::SharedVolumes;
 use crate::host::disk::kind;
@@ -23,28 +23,29 @@ struct VolumeTree {
     files: BTreeMap<u64, (Kind, Vec<u8>)>,
 }
 
-pub(crate) fn exported_files(shared: &Shared, id: NodeId, at_boot: bool) -> Vec<SharedFile> {
-    let mut files = Vec::new();
-    let Some(volumes) = shared.lock::<SharedVolumes>() else { return files };
-    let Some(member) = volumes.members.get(&id) else { return files };
-    // A machine whose service has completed boots without its mounts.
-    let history = if at_boot && member.is_running { &volumes.history[..member.found] } else { &volumes.history };
-    for (target, source) in &member.mounts {
-        let mut tree = VolumeTree::default();
-        for report in history.iter().filter(|report| report.volume == source.volume) {
-            if let Act::Change(change) = &report.act {
-                tree.apply(change);
+impl SharedVolumes {
+    pub(crate) fn exported_files(&self, id: NodeId, at_boot: bool) -> Vec<SharedFile> {
+        let mut files = Vec::new();
+        let Some(member) = self.members.get(&id) else { return files };
+        // A machine whose service has completed boots without its mounts.
+        let history = if at_boot && member.is_running { &self.history[..member.found] } else { &self.history };
+        for (target, source) in &member.mounts {
+            let mut tree = VolumeTree::default();
+            for report in history.iter().filter(|report| report.volume == source.volume) {
+                if let Act::Change(change) = &report.act {
+                    tree.apply(change);
+                }
+            }
+            let mut left = Vec::from_iter(tree.find(&source.path).map(|top| (target.clone(), top)));
+            while let Some((path, file)) = left.pop() {
+                let entries = tree.entries.range((file, String::new())..(file + 1, String::new()));
+                left.extend(entries.map(|((_, name), file)| (format!("{path}/{name}"), *file)));
+                let (kind, bytes) = tree.files[&file].clone();
+                files.push(SharedFile { path, kind, bytes });
             }
         }
-        let mut left = Vec::from_iter(tree.find(&source.path).map(|top| (target.clone(), top)));
-        while let Some((path, file)) = left.pop() {
-            let entries = tree.entries.range((file, String::new())..(file + 1, String::new()));
-            left.extend(entries.map(|((_, name), file)| (format!("{path}/{name}"), *file)));
-            let (kind, bytes) = tree.files[&file].clone();
-            files.push(SharedFile { path, kind, bytes });
-        }
+        files
     }
-    files
 }
 
 impl VolumeTree {

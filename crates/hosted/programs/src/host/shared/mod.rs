@@ -21,12 +21,12 @@ use os::message::{Input, MountPoint};
 use os::shared::{Act, Report, Source, VolumeId, events};
 use sim::labels::UNTESTED_SYNCS;
 use sim::sharing::{publish, wake};
-use sim::{Io, Moment, NodeId, RunState};
+use sim::{Io, Moment, NodeId};
 
-pub(crate) use self::export::exported_files;
 use self::facts::UnclosedFiles;
 use self::uses::KernelLocalFileUses;
 use crate::diagnostics::ending::give_up;
+use crate::run_state::{RunState, StateSlot};
 use crate::vocabulary::Vocabulary;
 
 /// A service that sleeps for the whole run gets all changes in one message.
@@ -133,6 +133,7 @@ impl MountingNode {
 impl VolumeHandle {
     /// Returns none for a node without shared mounts. Otherwise it also returns the changes that its boot must find.
     pub(super) fn join(
+        volumes: &StateSlot<SharedVolumes>,
         points: &[MountPoint],
         name: &str,
         io: &Io<'_, Vocabulary>,
@@ -142,7 +143,7 @@ impl VolumeHandle {
             return None;
         }
         // A plain scenario can run the nodes of a file by its name, without its checks.
-        let share = VolumeHandle { own: io.id(), volumes: io.shared().state().unwrap_or_default() };
+        let share = VolumeHandle { own: io.id(), volumes: volumes.state().unwrap_or_default() };
         let mut volumes = share.lock();
         history::compact(&mut volumes.history);
         let (name, found) = (name.to_owned(), volumes.history.len());

@@ -1,10 +1,9 @@
 //! The command `check` inside a node. It is a job beside the server, and runs again if the server restarts before its end.
 
 use os::message::{Job, JobId, JobOutput};
-use programs::checks::activity;
 use programs::context::ProgramContext;
+use programs::host::context::HostContext;
 use programs::host::supervisor::SupervisorAction;
-use programs::host::vanished;
 use programs::supervision::reported::state;
 use programs::supervision::stages::POLL;
 use programs::vocabulary::Vocabulary;
@@ -45,13 +44,13 @@ impl NodeCheck {
         }
         let (is_awaited, is_at_rest) =
             progress::with(io, |progress| (progress.unchecked().any(|id| id == io.id()), progress.is_at_rest()));
-        let is_at_rest = is_at_rest && !vanished::may_occupy_a_server(io);
+        let is_at_rest = is_at_rest && !HostContext::of(io.shared()).states.vanished_clients.may_occupy_a_server(io);
         if !is_awaited || !is_at_rest {
             self.deadline = (!is_at_rest).then(|| io.now() + POLL);
             return None;
         }
         self.transcript = Some(JobOutputLog::new("check"));
-        activity::on_check(io);
+        HostContext::of(io.shared()).states.activity.on_check(io);
         let words = self.servers.check()?.words(&view::of_operator(&self.place, io));
         Some(SupervisorAction::StartJob(Job { id: JOB, words }))
     }

@@ -7,6 +7,8 @@ mod recovered;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use programs::host::context::HostContext;
+use programs::run_state::StateSlot;
 use programs::supervision::stages::POLL;
 use programs::supervision::startup::{NodeStartState, StartupProgress};
 use programs::vocabulary::Vocabulary;
@@ -63,7 +65,7 @@ pub(crate) struct RunProgress {
 
 /// Reads or changes the progress of this run. The action must not call this again.
 pub(crate) fn with<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut RunProgress) -> T) -> T {
-    match io.shared().lock() {
+    match HostContext::of(io.shared()).states.progress().and_then(StateSlot::lock) {
         Some(mut progress) => action(&mut progress),
         // A plain scenario can run the nodes of a file by its name, without its checks.
         None => action(&mut RunProgress::default()),

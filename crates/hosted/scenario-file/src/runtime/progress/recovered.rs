@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use campaign::{ErrorLog, RunRequest};
 use fault_sweep::RequestTimings;
+use programs::host::context::HostContext;
 use programs::host::periodic::RESUMED;
 use programs::host::shared::SharedVolumes;
 use programs::record::is_sentence;
+use programs::run_state::RunState;
 use programs::supervision::startup::StartupProgress;
 use programs::vocabulary::Vocabulary;
-use sim::{
-    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunState, Shared, WarmUp,
-};
+use sim::{Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, Shared, WarmUp};
 
 use super::{ClientStage, ClientState, FinalReadTracker, NodeStage, NodeState, RunProgress, TURN_ENDED};
 use crate::model::ScenarioDescription;
@@ -103,8 +103,9 @@ impl Liveness<Vocabulary> for RecoveryProperty {
     }
 
     fn share_state(&self, shared: &mut Shared) {
-        shared.add(&self.progress);
-        shared.add(&self.volumes);
+        let states = &mut HostContext::edit(shared).states;
+        states.share_progress(&self.progress);
+        states.volumes = self.volumes.share();
         self.errors.lock().clone_from(&RunRequest::of(shared).errors);
     }
 

@@ -5,7 +5,7 @@ use std::mem;
 
 use crate::case::model::{Aim, Item};
 use crate::case::parts::{Fate, Fault};
-use crate::engine::network::Route;
+use crate::engine::network::LinkEnds;
 use crate::engine::world::{Shell, Slot, State};
 use crate::vocabulary::Span;
 
@@ -87,7 +87,7 @@ impl dyn Shell {
 
 impl State {
     /// Returns the links of a partition, each once.
-    fn links_to_cut(&self, item: &Item, struck: &[Slot]) -> Vec<Route> {
+    fn links_to_cut(&self, item: &Item, struck: &[Slot]) -> Vec<LinkEnds> {
         let (one, other): (Vec<Slot>, Vec<Slot>) = match item.aim() {
             Aim::Between(_, other) => struck.iter().partition(|slot| !other.contains(&self.id(**slot))),
             Aim::Link(from, _) => struck.iter().partition(|slot| self.id(**slot) == from),
@@ -100,7 +100,7 @@ impl State {
 
     /// Returns the links of a clog, each once. These are the links between two processes, or all links of the struck
     /// processes.
-    fn links_to_clog(&self, item: &Item, struck: &[Slot]) -> Vec<Route> {
+    fn links_to_clog(&self, item: &Item, struck: &[Slot]) -> Vec<LinkEnds> {
         let is_between = matches!(item.aim(), Aim::Link(..));
         let is_struck = |one: Slot, other: Slot| {
             let (one, other) = (struck.contains(&one), struck.contains(&other));
