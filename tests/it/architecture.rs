@@ -387,7 +387,9 @@ const STORED_NAMES: [&str; 6] = [
 fn core_names_no_route_suite_database_or_test_runner() {
     let all = ["sim", "campaign", "harness/shrink", "harness/explain"].map(|it| sources(&format!("crates/{it}/src")));
     for Source { path, text } in all.iter().flatten() {
-        if path.ends_with("tests.rs") || STORED_NAMES.iter().any(|it| path.ends_with(it)) {
+        // Each line that Squall prints is masked, also the password in a command of Redis.
+        let masks = path.ends_with("secrets/syntax.rs");
+        if masks || path.ends_with("tests.rs") || STORED_NAMES.iter().any(|it| path.ends_with(it)) {
             continue;
         }
         let code = without_comments_or_strings(without_tests(text));
