@@ -11,7 +11,7 @@ use clap::{Parser, ValueEnum};
 use crate::report::{self, Report};
 use crate::suite::Bench;
 use crate::turns::{EVENTS, Effort};
-use crate::{heartbeats, hosted, instructions, shell};
+use crate::{hosted, instructions, shell, tokio_programs};
 
 /// Measures this project's code beside other code, as ratios.
 #[derive(Parser)]
@@ -61,7 +61,7 @@ const EXIT_FAILED: u8 = 70;
 /// Runs the command line.
 pub fn run(scenarios: &[Scenario], arguments: Vec<OsString>) -> ExitCode {
     // The nodes of hosted programs run in copies of this process. A copy does not get past this line.
-    drop(heartbeats::hosted());
+    drop(tokio_programs::hosted());
     match Arguments::try_parse_from(arguments) {
         Ok(arguments) => act(scenarios, &arguments).unwrap_or_else(|why| refuse(EXIT_FAILED, &why)),
         Err(error) if !error.use_stderr() => {

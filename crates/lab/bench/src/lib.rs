@@ -20,7 +20,7 @@
 //! | `histories`, `history_floor`, `recording` | our search for linearizability beside a plain one |
 //! | `logs` | histories with known verdicts: generated ones, and those of other projects |
 //! | `transactions` | our analysis of isolation beside `adya`: the speed, and a test of the verdicts |
-//! | `heartbeats` | async programs under our simulation, beside `turmoil` |
+//! | `tokio_programs` | async programs under our simulation, beside `turmoil` |
 //! | `hosted` | the tests of hosted programs, and idle members of etcd |
 //! | `servers` | packaged servers beside their own work, their cold starts and the real kernel |
 //! | `instructions` | the recorded instruction counts that CI checks |
@@ -34,7 +34,6 @@ mod campaigns;
 mod command;
 mod cores;
 mod heap;
-mod heartbeats;
 mod histories;
 mod history_floor;
 mod hosted;
@@ -51,6 +50,7 @@ mod servers;
 mod shell;
 mod steady;
 mod suite;
+mod tokio_programs;
 mod transactions;
 mod turns;
 mod waits;

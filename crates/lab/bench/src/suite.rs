@@ -5,7 +5,9 @@ use clap::ValueEnum;
 
 use crate::row::Results;
 use crate::turns::Effort;
-use crate::{campaigns, cores, heartbeats, histories, hosted, ping_pong, rings, servers, steady, transactions, waits};
+use crate::{
+    campaigns, cores, histories, hosted, ping_pong, rings, servers, steady, tokio_programs, transactions, waits,
+};
 
 /// A benchmark.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
@@ -88,7 +90,7 @@ impl Bench {
             }
             Bench::History => histories::measure(effort)?,
             Bench::Transactions => transactions::measure(effort)?,
-            Bench::Async => heartbeats::measure(effort),
+            Bench::Async => tokio_programs::measure(effort),
             Bench::Hosted => hosted::measure(before, effort)?,
             Bench::Servers => servers::measure(before, effort)?,
             Bench::Etcd => hosted::measure_etcd(effort)?,
