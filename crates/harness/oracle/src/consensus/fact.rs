@@ -275,8 +275,9 @@ impl fmt::Display for Work {
     }
 }
 
-/// A limit that a system declares in its configuration.
+/// A limit that a system declares in its configuration, or that follows from its protocol.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
 pub enum Limit {
     /// The entries in one message.
     EntriesPerAppend,
@@ -284,15 +285,30 @@ pub enum Limit {
     EntriesInFlight,
     /// The bytes of these entries.
     BytesInFlight,
+    /// The heartbeats that a leader has sent since a quorum of its voters last responded. CheckQuorum bounds them.
+    HeartbeatsWithoutQuorum,
+    /// The requests of its leader that a node has handled without a response.
+    UnansweredRequests,
+    /// The followers that have acknowledged all that their leader has sent, and get nothing although it has their next entry.
+    IdleFollowers,
 }
 
-impl fmt::Display for Limit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Limit::EntriesPerAppend => "entries in one append",
-            Limit::EntriesInFlight => "entries in flight to one follower",
-            Limit::BytesInFlight => "bytes in flight to one follower",
-        })
+impl Limit {
+    /// Returns a use of it in words, such as `3 entries in one append`.
+    pub(crate) fn counted(self, amount: u64) -> String {
+        let (one, many, rest) = match self {
+            Limit::EntriesPerAppend => ("entry", "entries", "in one append"),
+            Limit::EntriesInFlight => ("entry", "entries", "in flight to one follower"),
+            Limit::BytesInFlight => ("byte", "bytes", "in flight to one follower"),
+            Limit::HeartbeatsWithoutQuorum => {
+                ("heartbeat", "heartbeats", "in a row without responses from a quorum of its voters")
+            }
+            Limit::UnansweredRequests => ("request", "requests", "of its leader left without a response"),
+            Limit::IdleFollowers => {
+                ("follower", "followers", "left waiting for its next entry, with nothing in flight")
+            }
+        };
+        format!("{amount} {} {rest}", if amount == 1 { one } else { many })
     }
 }
 
@@ -429,7 +445,7 @@ impl fmt::Debug for LogFact {
             LogFact::Matched { term, follower, matched, next } => {
                 write!(f, "set match index {matched} and next index {next} for {follower} in term {term}")
             }
-            LogFact::Used { limit, amount, max } => write!(f, "has {amount} {limit}, at most {max} allowed"),
+            LogFact::Used { limit, amount, max } => write!(f, "has {}, at most {max} allowed", limit.counted(*amount)),
             LogFact::Proposed { payload } => write!(f, "received proposal ({:04x})", payload >> 48),
             LogFact::ReadAsked { read } => write!(f, "received read {read}"),
             LogFact::Confirmed { term, leader } => write!(f, "confirms {leader} as the leader of term {term}"),

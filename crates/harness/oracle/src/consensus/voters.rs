@@ -110,6 +110,6 @@ impl fmt::Debug for Nodes {
 impl fmt::Debug for Voters {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}", self.voters)?;
-        if self.outgoing.is_empty() { Ok(()) } else { write!(f, " and still {:?}", self.outgoing) }
+        if self.outgoing.is_empty() { Ok(()) } else { write!(f, " together with the outgoing {:?}", self.outgoing) }
     }
 }

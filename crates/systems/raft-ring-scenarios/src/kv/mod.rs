@@ -24,7 +24,7 @@ use oracle::consensus::{
 };
 use oracle::linearizability::model::map::Operation;
 use oracle::linearizability::{Answer, FinalAnswers, Linearizability, Map, Modelled, Output};
-use sim::{AllReturn, Case, Checks, DurableMajority, Process, Protocol};
+use sim::{AllReturn, Case, Checker, Checks, DurableMajority, Judgement, Observed, Process, Protocol};
 
 use crate::raft::members::changing;
 use crate::raft::{Replica, cluster};
@@ -111,10 +111,42 @@ pub fn leases() -> Builder<Node, Client, impl Checks<Kv>, DurableMajority> {
 /// Returns the scenario `kv/members`.
 pub fn members() -> Builder<Node, Client, impl Checks<Kv>, AllReturn> {
     changing(store("kv/members"))
-        .about("kv with changing members, and with logs that begin at a late index")
+        .about("kv with changing members, in some runs with leases, and with logs that begin at a late index")
         .knob_octaves("first_index_bits", 1..=61)
-        .checker("read_quorum", ReadQuorum::default())
+        // Only runs with CheckQuorum can have them.
+        .knob("leases", 0..=1)
+        .knob("lease_drift_ppm", DRIFT_PPM..=DRIFT_PPM)
+        .clock_drift_max_ppm(CLOCK_ERROR_PPM)
+        .checker("read_quorum", IfLeases::new(false, ReadQuorum::default()))
+        .checker("lease_promise", IfLeases::new(true, LeasePromise::new(promise)))
+        .checker("lease_exclusive", LeaseExclusive::default())
         .liveness("at_rest", FINAL_READS_BOUND, AtRest::default())
+}
+
+/// A checker for only the runs with leases, or for only those without.
+#[derive(Clone)]
+struct IfLeases<C> {
+    needs_leases: bool,
+    applies: bool,
+    checker: C,
+}
+
+impl<C> IfLeases<C> {
+    fn new(needs_leases: bool, checker: C) -> IfLeases<C> {
+        IfLeases { needs_leases, applies: false, checker }
+    }
+}
+
+impl<C: Checker<Kv>> Checker<Kv> for IfLeases<C> {
+    fn begin(&mut self, case: &Case) {
+        self.applies = self.needs_leases == (case.knobs["leases"] > 0 && case.knobs["check_quorum"] > 0);
+        self.checker.begin(case);
+    }
+
+    #[inline(always)]
+    fn observe(&mut self, observed: &Observed<'_, Kv>) -> Judgement {
+        if self.applies { self.checker.observe(observed) } else { Judgement::Irrelevant }
+    }
 }
 
 /// Returns a true time that ends before the shortest election timeout does, even on the fastest clock.

@@ -5,6 +5,7 @@
 //! | here | the scenarios `raft` and `raft/bursts`: knobs, triggers, goals, checks |
 //! | `node` | the adapter: carries out the core's effects |
 //! | `reporter` | the facts and coverage goals of each step |
+//! | `duties` | whether the core reacts to its peers as it must |
 //! | `settings` | the core's settings and first state, from the knobs |
 //! | `operator` | requests for other leaders, other members and new leases |
 //! | `record` | the core's records as bytes |
@@ -13,6 +14,7 @@
 //! | [`partial`] | scenario `raft/partial`: some links between nodes stay broken |
 //! | `requests` | scenario `raft/requests`: each request succeeds at its first try in a healthy cluster |
 
+mod duties;
 pub mod members;
 mod message;
 mod node;

@@ -145,7 +145,14 @@ where
         let indices = [self.raft.last_position().index, self.raft.durable_index(), self.raft.commit_index()];
         let [last, durable, committed] = indices.map(|index| self.origin.stated(index));
         let epoch = if self.raft.role() == Role::Leader { Epoch::Leads(term) } else { Epoch::Follows(term) };
-        let mut text = format!("{last} entries, {durable} durable, {committed} committed");
+        let role = match self.raft.role() {
+            Role::Leader => "leader",
+            Role::Follower => "follower",
+            Role::Candidate => "candidate",
+            Role::PreCandidate => "pre-candidate",
+        };
+        let mut text =
+            format!("{role} in term {term}, last index {last}, durable index {durable}, commit index {committed}");
         text.extend(self.reporter.changing_voters(&self.raft).map(|voters| format!(", voters {voters:?}")));
         Some(Status { text, epoch: Some(epoch) })
     }
@@ -220,7 +227,7 @@ where
         let (persist, list) = effects.drain();
         self.reporter.roles(&self.raft, list.as_slice(), io);
         let written = persist.as_ref().map(|persist| self.persist(persist, io));
-        self.reporter.claims(&self.raft, persist.map_or(&[], |persist| persist.records), io);
+        self.reporter.claims(&self.raft, persist.map_or(&[], |persist| persist.records), list.as_slice(), io);
         for effect in list {
             self.carry_out(effect, written, proposers, io);
         }

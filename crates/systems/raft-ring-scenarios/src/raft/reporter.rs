@@ -8,6 +8,7 @@ use oracle::consensus::{Entry, Limit, LogFact, Voters, Work, prefix};
 use raft::{Body, Effect, FollowerStatus, Input, Members, Message, Mode, Payload, Raft, Record, Recovered, Role};
 use sim::{Io, NodeId, Protocol, Request, content_hash};
 
+use super::duties::{Duties, Duty};
 use super::settings::{founders, sim_id};
 use crate::replicated::{Command, Origin, snapshot};
 
@@ -22,6 +23,9 @@ pub(super) struct Reporter {
     /// changed.
     own_end: Option<u64>,
     unfinished: Option<Work>,
+    duties: Duties,
+    /// The duty of the present step.
+    duty: Option<Duty>,
 }
 
 /// Whether the members of this run change. Only such runs check the voters in force and unfinished work.
@@ -73,7 +77,17 @@ impl Reporter {
             in_flight: io.knob("max_entries_in_flight"),
             bytes_in_flight: io.knob("max_bytes_in_flight"),
         };
-        Reporter { stated, origin, limits, membership, candidacy: Candidacy::No, own_end, unfinished: None }
+        Reporter {
+            stated,
+            origin,
+            limits,
+            membership,
+            candidacy: Candidacy::No,
+            own_end,
+            unfinished: None,
+            duties: Duties::default(),
+            duty: None,
+        }
     }
 
     /// Reports the claims of a new core.
@@ -97,6 +111,7 @@ impl Reporter {
         if raft.has_lease(io.now().as_duration()) {
             io.fact(LogFact::Leased { term: self.origin.stated_term(raft.term()) });
         }
+        self.duty = self.duties.of(raft, input);
         match input {
             Input::Propose { command, .. } if raft.role() == Role::Leader => io.fact(proposed(command)),
             Input::ProposeAll { commands, .. } if raft.role() == Role::Leader => {
@@ -174,8 +189,14 @@ impl Reporter {
         self.stated.written(request, io);
     }
 
-    /// Reports the claims of the core after a step with these records.
-    pub(super) fn claims(&mut self, raft: &Raft, records: &[Record], io: &mut Io<'_, impl Protocol<Fact = LogFact>>) {
+    /// Reports the claims of the core after a step with these records and effects.
+    pub(super) fn claims(
+        &mut self,
+        raft: &Raft,
+        records: &[Record],
+        effects: &[Effect],
+        io: &mut Io<'_, impl Protocol<Fact = LogFact>>,
+    ) {
         let origin = self.origin;
         if raft.role() == Role::Leader {
             self.followers(raft, io);
@@ -196,6 +217,12 @@ impl Reporter {
             if std::mem::replace(&mut self.unfinished, work) != work {
                 io.fact(LogFact::Unfinished(work));
             }
+        }
+        // A use within the limit would only fill the reports of other failures.
+        if let Some((limit, amount, max)) = self.duty.map(|duty| self.duties.measure(duty, raft, effects))
+            && amount > max
+        {
+            self.stated.uses(limit, amount, max, io);
         }
     }
 

@@ -57,6 +57,7 @@ pub(super) fn first_state<M: Machine>(io: &Io<'_, impl Protocol>) -> Recovered {
 pub(super) fn config(io: &Io<'_, impl Protocol>) -> Config {
     let shortest = io.knob_ms("election_timeout_ms");
     let heartbeats = u32::try_from(io.knob("heartbeats_per_timeout")).expect("the knob is at most 10");
+    let may_lease = io.knob("check_quorum") > 0 && io.find_knob("leases") != Some(0);
     Config {
         id: raft_id(io.id()),
         incarnation: io.incarnation().into(),
@@ -73,7 +74,7 @@ pub(super) fn config(io: &Io<'_, impl Protocol>) -> Config {
         trailing_entries: io.knob("trailing_entries") as usize,
         pre_vote: io.knob("pre_vote") > 0,
         check_quorum: io.knob("check_quorum") > 0,
-        lease_drift_ppm: u32::try_from(io.knob("lease_drift_ppm")).ok().filter(|drift| *drift > 0),
+        lease_drift_ppm: u32::try_from(io.knob("lease_drift_ppm")).ok().filter(|drift| *drift > 0 && may_lease),
         seed: io.seed(),
     }
 }

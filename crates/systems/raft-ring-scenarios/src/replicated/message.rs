@@ -61,7 +61,7 @@ pub enum Message<O, M> {
     },
 }
 
-/// Formats the message for traces, such as `vote granted, term 7`.
+/// Formats the message for traces, such as `term 7: vote granted`.
 impl<O: fmt::Debug, M: Peer> fmt::Debug for Message<O, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -15,7 +15,7 @@ impl<P: Replicated> Checker<P> for DeclaredLimits {
             return Judgement::Irrelevant;
         };
         Judgement::holds_if(amount <= max, || Flaw {
-            explanation: format!("{} has {amount} {limit}, expected at most {max}", observed.node),
+            explanation: format!("{} has {}, expected at most {max}", observed.node, limit.counted(*amount)),
             witnesses: vec![observed.witness(fact.subject())],
         })
     }

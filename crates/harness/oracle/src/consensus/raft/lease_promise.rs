@@ -14,7 +14,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 ///
 /// A broken promise does harm only if it decides an election before the lease ends. This checker finds the bug without an election.
 ///
-/// All nodes of the case must be voters.
+/// If the voters change, it does not count the promises behind a lease.
 #[derive(Clone, Debug)]
 pub struct LeasePromise {
     length_of: fn(&Case) -> Duration,
@@ -59,6 +59,7 @@ impl<P: Replicated> Checker<P> for LeasePromise {
             LogFact::Nominated { term, candidate } => _ = self.nominated.entry((term, candidate)).or_insert_with(here),
             LogFact::PreVoted { term, candidate } => return self.judge_support("pre-vote", term, candidate, here()),
             LogFact::Cast { term, candidate } => return self.judge_support("vote", term, candidate, here()),
+            LogFact::Configured { .. } => self.needed = 0,
             LogFact::Leased { term } => return self.judge_lease(term, here()),
             _ => {}
         }

@@ -164,7 +164,11 @@ mod tests {
         accepts(ReadQuorum::default(), &story("n3"));
         refuses(ReadQuorum::default(), &story("n1 n2"), &flaw("[n1, n2]", "[n1, n3]"));
         refuses(ReadQuorum::default(), &story("n2"), &flaw("[n2]", "[n1, n3]"));
-        refuses(ReadQuorum::default(), &story("n3 and n1 n2"), &flaw("[n3] and still [n1, n2]", "[n1, n3]"));
+        refuses(
+            ReadQuorum::default(),
+            &story("n3 and n1 n2"),
+            &flaw("[n3] together with the outgoing [n1, n2]", "[n1, n3]"),
+        );
     }
 
     #[test]
