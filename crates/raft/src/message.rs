@@ -157,45 +157,60 @@ impl Message {
     }
 }
 
-/// Writes a line for a log, such as `vote granted, term 7`.
+/// Writes a line for a log, such as `term 7: vote granted`.
 impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}, term {}", self.body, self.term)
+        write!(f, "term {}: {}", self.term, self.body)
     }
 }
 
-/// Positions in a log have the form `term/index`.
 impl fmt::Display for Body {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let entry = |at: Position| fmt::from_fn(move |f| write!(f, "entry {} of term {}", at.index, at.term));
         let verdict = |granted: bool| if granted { "granted" } else { "denied" };
         match self {
-            Body::PreVoteRequest { last } => write!(f, "asks for a pre-vote, its log ends at {last}"),
+            Body::PreVoteRequest { last } => write!(f, "asks for a pre-vote, its log ends with {}", entry(*last)),
             Body::PreVoteReply { granted } => write!(f, "pre-vote {}", verdict(*granted)),
-            Body::VoteRequest { last, is_transfer: false } => write!(f, "asks for a vote, its log ends at {last}"),
+            Body::VoteRequest { last, is_transfer: false } => {
+                write!(f, "asks for a vote, its log ends with {}", entry(*last))
+            }
             Body::VoteRequest { last, is_transfer: true } => {
-                write!(f, "asks for a vote at the leader's request, its log ends at {last}")
+                write!(f, "asks for a vote at the leader's request, its log ends with {}", entry(*last))
             }
             Body::VoteReply { granted } => write!(f, "vote {}", verdict(*granted)),
             Body::Append { previous, entries, commit } => {
                 match (&entries[..], entries.last()) {
-                    ([], _) | (_, None) => write!(f, "appends nothing")?,
-                    ([only], _) => write!(f, "appends {}", only.position())?,
-                    ([first, ..], Some(last)) => write!(f, "appends {} to {}", first.position(), last.position())?,
+                    ([], _) | (_, None) => write!(f, "heartbeat")?,
+                    ([only], _) => write!(f, "appends {}", entry(only.position()))?,
+                    ([first, ..], Some(last)) => {
+                        write!(f, "appends {} to {}", entry(first.position()), entry(last.position()))?
+                    }
                 }
-                write!(f, " after {previous}, commits {commit}")
+                write!(f, " after {}, commit index {commit}", entry(*previous))
             }
-            Body::AppendAccepted { matched } => write!(f, "accepted through {matched}"),
-            Body::AppendRejected { previous, hint } => write!(f, "rejected after {previous}, perhaps after {hint}"),
-            Body::SnapshotPart(part) if part.bytes.is_empty() => write!(f, "offers a snapshot through {}", part.last),
+            Body::AppendAccepted { matched } => write!(f, "accepted through entry {matched}"),
+            Body::AppendRejected { previous, hint } => {
+                write!(f, "rejected the append after entry {previous}, the logs may match at {}", entry(*hint))
+            }
+            Body::SnapshotPart(part) if part.bytes.is_empty() => {
+                write!(f, "offers a snapshot through {}", entry(part.last))
+            }
             Body::SnapshotPart(Part { last, offset, bytes, total, .. }) => {
-                write!(f, "sends {} of {total} bytes from {offset} of a snapshot through {last}", bytes.len())
+                write!(
+                    f,
+                    "sends {} of the {total} bytes of a snapshot through {}, from byte {offset}",
+                    bytes.len(),
+                    entry(*last)
+                )
             }
-            Body::PartWanted { last, offset } => write!(f, "wants a snapshot through {last} from byte {offset}"),
-            Body::Confirm { round } => write!(f, "asks for confirmation {round} of its leadership"),
-            Body::Confirmed { round } => write!(f, "confirmation {round}"),
+            Body::PartWanted { last, offset } => {
+                write!(f, "wants a snapshot through {} from byte {offset}", entry(*last))
+            }
+            Body::Confirm { round } => write!(f, "asks to confirm its leadership (round {round})"),
+            Body::Confirmed { round } => write!(f, "confirms the leadership (round {round})"),
             Body::ReadIndexRequest { question } => write!(f, "asks for a commit index (question {})", question.number),
             Body::ReadIndexReply { question, index } => {
-                write!(f, "allows reads after {index} (question {})", question.number)
+                write!(f, "allows reads after entry {index} (question {})", question.number)
             }
             Body::TimeoutNow { .. } => write!(f, "stand for election now"),
         }

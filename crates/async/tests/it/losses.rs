@@ -68,7 +68,7 @@ pub fn story(scenario: &Scenario, case: &Case) -> String {
 fn story_of_a_failed_start_shows_what_the_crash_did_to_each_file() {
     let (scenario, case) = struck("failed_start", untidy, Fault::Crash);
     let expected = "\
-sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
+sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)
      0.000s  n1        has synced `/old`
      0.000s  n1        has synced `/`
      0.000s  n1        creates `/db`

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::{Claim, Event, Finding, NodeId, NodeState, ProcessEvent, Record, SMALL_CLUSTER_MAX, contrasted_states};
+use sim::{
+    Claim, Epoch, Event, Finding, NodeId, NodeState, ProcessEvent, Record, SMALL_CLUSTER_MAX, Status, contrasted_states,
+};
 
 /// The number of characters shown of a state.
 const STATE_WIDTH: usize = 400;
@@ -10,7 +12,7 @@ const STATE_WIDTH: usize = 400;
 /// Follows the states of the nodes of a run.
 #[derive(Default)]
 pub(super) struct States {
-    /// The last words about each node, such as `is Node { term: 1 }` or `leads 1: log 12`.
+    /// The last words about each node, such as `is Node { term: 1 }` or `leads epoch 1: log 12`.
     last: BTreeMap<NodeId, String>,
     down: BTreeSet<NodeId>,
 }
@@ -24,6 +26,13 @@ impl States {
     pub(super) fn observe(&mut self, record: &Record) {
         let Some(node) = record.node.filter(|node| !node.is_client()) else { return };
         match record.what {
+            Event::Status(Status { ref text, epoch: Some(epoch) }) => {
+                let place = match epoch {
+                    Epoch::Leads(number) => format!("leads epoch {number}"),
+                    Epoch::Follows(number) => format!("is in epoch {number}"),
+                };
+                self.last.insert(node, format!("{place}: {text}"));
+            }
             Event::Status(_) => _ = self.last.insert(node, record.what.to_string()),
             Event::Process(ProcessEvent::Booted { .. }) => _ = self.down.remove(&node),
             Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. } | ProcessEvent::Refused { .. }) => {

@@ -169,7 +169,7 @@ pub(crate) fn action(item: &Item, nodes: &[NodeId], wording: &Wording) -> String
     if let (Target::Subject, [node]) = (&item.target, nodes) {
         item.target = Target::Node(*node);
     }
-    match wording.untimed(&item) {
+    match wording.described(&item, None, false) {
         text if matches!(item.target, Target::Subject | Target::Role(_)) && !nodes.is_empty() => {
             format!("{text} ({})", wording.nodes(nodes, " and "))
         }
@@ -181,6 +181,7 @@ pub(crate) fn action(item: &Item, nodes: &[NodeId], wording: &Wording) -> String
 pub(super) fn gloss(item: &Item) -> &'static str {
     match item.action {
         Action::Inject(Fault::OneWayPartition) => "; a one-way partition drops all messages that leave it",
+        Action::Inject(Fault::PartialPartition) => "; no message passes between these two groups",
         Action::FailCreation(_) => "; the disk has no space for new files",
         Action::FailDependency(DependencyFault::Vanishing) => "; the client disappears without closing the connection",
         Action::FailDependency(DependencyFault::LateVanishing) => {

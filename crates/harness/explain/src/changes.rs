@@ -102,7 +102,8 @@ impl Changes {
         };
         let mut texts: Vec<String> = fields.iter().copied().take(FIELDS_MAX).map(text).collect();
         texts.extend((fields.len() > FIELDS_MAX).then(|| format!("{} more", fields.len() - FIELDS_MAX)));
-        let verb = if self.messages.is_some() { "sees a change from the last such message:" } else { "changes" };
+        let verb =
+            if self.messages.is_some() { "gets a message that differs from the previous one:" } else { "changes" };
         Some(format!("{verb} {}", texts.join("; ")))
     }
 
@@ -164,7 +165,7 @@ mod tests {
         assert_eq!([2, 3].map(|event| changes.describe(event, node)), [None, None]);
         assert_eq!(
             changes.describe(4, node).as_deref(),
-            Some("sees a change from the last such message: epoch: 1 -> 4")
+            Some("gets a message that differs from the previous one: epoch: 1 -> 4")
         );
     }
 
@@ -178,7 +179,7 @@ mod tests {
         changes.compare("Heartbeat { epoch: 1 }", "Heartbeat { epoch: 2 }", (2, node));
         assert_eq!(
             changes.describe(2, node).as_deref(),
-            Some("sees a change from the last such message: epoch: 1 -> 2")
+            Some("gets a message that differs from the previous one: epoch: 1 -> 2")
         );
     }
 }

@@ -71,7 +71,7 @@ impl<'a> Detail<'a> {
     pub(super) fn recent(&self, story: &Story) -> Story {
         let (recent, mut remarks) = (self.steps.recent(self.violation), self.calls.remarks.clone());
         for step in recent.iter().filter(|step| step.repeats > 0) {
-            remarks.entry(step.records[0]).or_insert_with(|| format!("{}+ times", step.repeats + 1));
+            remarks.entry(step.records[0]).or_insert_with(|| format!("the last of {} or more", step.repeats + 1));
         }
         let (nearest, further) = recent.split_at(recent.len().min(NEAREST_STEPS));
         // Routine, such as a heartbeat, explains only why a run is stuck.

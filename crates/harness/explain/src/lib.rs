@@ -396,7 +396,7 @@ impl Story {
 impl fmt::Display for Story {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(
-            "sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received",
+            "sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)",
         )?;
         for StoryLine { time, part, text, .. } in &self.lines {
             let mark = if *part == Part::Evidence { '>' } else { ' ' };
@@ -523,7 +523,7 @@ mod tests {
         let twice = violation(Class::Safety, 12, &[(6, 1, 7), (12, 3, 7), (3, 2, 7), (11, 2, 7)]);
         let story = story_of(&twice, &promised_twice());
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
+sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)
      0.002s  n1 -> n2  asks for 7, arrives 0.003s
 >    0.003s  n2        promised 7 to n1
      0.003s  n2 -> n1  promised 7, arrives 0.005s
@@ -574,7 +574,7 @@ sim: events that led to the failure; `>` marks the evidence, `->` a message sent
             fact(2, 2, 7, "has another 7"),
         ];
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
+sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)
 >    0.001s  n1        has 7
      0.001s  n1 -> n2  append [entry, entry, entry, entry, entry, entry, entry, entry, entry, entry, entry,
                          entry, entry, entry, entry, entry, entry, (93 more characters), arrives 0.002s
@@ -597,7 +597,7 @@ sim: events that led to the failure; `>` marks the evidence, `->` a message sent
             [fact(1, 1, 5, "has 5"), fact(9, 2, 5, &long(5)), fact(9, 2, 6, &long(6)), fact(9, 2, 7, "7 is gone")];
         let story = story_of(&violation(Class::Safety, 9, &[(1, 1, 5), (9, 2, 6), (9, 2, 7)]), &records);
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
+sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)
 >    0.001s  n1        has 5
      0.009s  n2        5 is put where it has to be, in the order of all
 >    0.009s  n2        6 is put where it has to be, in the order of all; 7 is gone";
@@ -661,7 +661,7 @@ sim: events that led to the failure; `>` marks the evidence, `->` a message sent
         let mut stale = violation(Class::Safety, 8, &[]);
         stale.witnesses = vec![witness(3, 1), witness(8, 2)];
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
+sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)
      0.001s  c1        invokes #3 put x 5
      0.001s  c1 -> n1  asks, arrives 0.002s
      0.002s  n1        writes 16 bytes at 0 of file 0, not synced before the crash at 0.004s
@@ -708,7 +708,7 @@ sim: events that led to the failure; `>` marks the evidence, `->` a message sent
             fact(8, 2, 7, "has another 7"),
         ];
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
+sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)
      0.003s  n1        writes 16 bytes at 0 of file 0, durable at 0.006s
      0.003s  n1        puts 7
 >    0.006s  n1        has 7 on disk
@@ -801,7 +801,7 @@ sim: events that led to the failure; `>` marks the evidence, `->` a message sent
         ];
         let stuck = violation(Class::Liveness, 11, &[]);
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
+sim: events that led to the failure (`>` evidence, `->` sent, `<-` received, `|` log, `item` planned fault)
      0.001s  *         item 1: at 0.001s cut off it
      0.004s  n4        crashes: 1 unsynced write kept  (item 3: at 0.004s crash it)
 >    0.007s  *         heal: the faults end for [n1, n2]; other nodes stay as they are

@@ -79,7 +79,7 @@ pub(super) fn phrase_death(wording: &Wording, record: &Record, strike: Option<&R
 fn with_item(wording: &Wording, node: Option<NodeId>, text: &str, strike: Option<&Record>) -> Phrase {
     match strike.map(|strike| &strike.what) {
         Some(Event::Plan(PlanEvent::Struck { item, .. })) => {
-            let mut phrase = phrase_text(wording, node, &format!("{text}  ({})", describe_item(wording, item)));
+            let mut phrase = phrase_text(wording, node, &format!("{text}  ({})", describe_item(wording, item, node)));
             phrase.item = Some(item.id);
             phrase
         }
@@ -88,9 +88,8 @@ fn with_item(wording: &Wording, node: Option<NodeId>, text: &str, strike: Option
 }
 
 /// After a warm-up, the time of an item is not that of its line. The line has the right one.
-fn describe_item(wording: &Wording, item: &Item) -> String {
-    let words = if wording.origin == Time::ZERO { wording.item(item) } else { wording.untimed(item) };
-    format!("item {}: {words}", item.id)
+fn describe_item(wording: &Wording, item: &Item, node: Option<NodeId>) -> String {
+    format!("item {}: {}", item.id, wording.described(item, node, wording.origin == Time::ZERO))
 }
 
 /// Returns the lines about the files that a death has struck, each with its record. Files with the same fate share a line.
@@ -168,7 +167,7 @@ fn describe_kept(events: &Events, ordinal: u64) -> String {
                 has_lost_names.then(|| "file names lost".to_owned()).into_iter().chain(writes).collect();
             format!("crashes: {}", if losses.is_empty() { "only memory lost".to_owned() } else { losses.join(", ") })
         }
-        (Event::Plan(PlanEvent::Struck { item, .. }), _) => describe_item(&events.wording, item),
+        (Event::Plan(PlanEvent::Struck { item, .. }), _) => describe_item(&events.wording, item, record.node),
         (Event::Plan(PlanEvent::Healed { core }), _) => {
             format!("heal: the faults end for [{}]; other nodes stay as they are", events.wording.nodes(core, ", "))
         }

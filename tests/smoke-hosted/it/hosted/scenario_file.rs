@@ -13,7 +13,9 @@ fn a_lost_write_shrinks_to_one_crash_and_its_printed_commands_work() {
     let replayed = folder.run(replay);
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
     assert!(
-        ["other versions", "sees a change from the last such message"].iter().all(|it| !replayed.text.contains(it)),
+        ["other versions", "gets a message that differs from the previous one"]
+            .iter()
+            .all(|it| !replayed.text.contains(it)),
         "{}",
         replayed.text
     );

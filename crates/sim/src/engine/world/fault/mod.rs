@@ -19,7 +19,7 @@ use crate::case::model::{Action, Cue, Item, Trigger, When, Wording};
 use crate::case::operator::Membership;
 use crate::case::parts::{Family, Fault, FaultKind, Point, Target};
 use crate::judge::survival::Service;
-use crate::vocabulary::{Span, Time};
+use crate::vocabulary::{NodeId, Span, Time};
 
 impl dyn Shell {
     /// Whether a fault can strike a process. It cannot if another item already causes the same fault: the first item to
@@ -104,9 +104,25 @@ impl Wording {
         fmt::from_fn(|f| item.write(f, self, true)).to_string()
     }
 
-    /// Prints an item for a line that has a time of its own: `crash db1 for 43ms`.
-    pub fn untimed(&self, item: &Item) -> String {
-        fmt::from_fn(|f| item.write(f, self, false)).to_string()
+    /// Describes an item for a reader who does not know the notation of plans. `subject` is the process that has set it off.
+    /// Without `is_timed`, the text is for a line that has a time of its own: `crash db1 for 43ms`.
+    pub fn described(&self, item: &Item, subject: Option<NodeId>, is_timed: bool) -> String {
+        let Some(Trigger { cue: Cue::Fact(fact), node, point, .. }) = &item.when.trigger else {
+            return fmt::from_fn(|f| item.write(f, self, is_timed)).to_string();
+        };
+        let target = match item.target {
+            Target::Subject => subject.map_or("a node".to_owned(), |subject| self.node(subject)),
+            _ => self.target(&item.target),
+        };
+        let action = fmt::from_fn(|f| item.write_action(f, &target).and_then(|()| item.write_duration(f)));
+        let point = match point {
+            Point::Effects(0) => "before the messages and writes that come with".to_owned(),
+            Point::Effects(count) => format!("after {count} of the messages and writes that come with"),
+            Point::AfterNs(nanos) => format!("{} after", Span(*nanos)),
+        };
+        let of_node = node.map_or(String::new(), |node| format!(" of {}", self.node(node)));
+        // The line has the time, so the number of the occurrence would add nothing.
+        format!("{action}, {point} a fact `{fact}`{of_node}")
     }
 
     /// Prints the item of a message with the text of the message. `sent` is a time of the plan.
@@ -159,6 +175,10 @@ impl Item {
                 Point::AfterNs(nanos) => write!(f, " {} later", Span(*nanos))?,
             }
         }
+        self.write_duration(f)
+    }
+
+    fn write_duration(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.lasts_ns {
             Some(..1_000) if self.lasts() => f.write_str(" for an instant"),
             Some(nanos) if self.lasts() => write!(f, " for {}", Span(nanos)),
