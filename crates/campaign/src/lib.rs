@@ -90,6 +90,7 @@
 //! | `story` | the report of a failure |
 //! | `runner` | many seeds on several threads |
 //! | `report` | the merged results: failures, incidents, coverage, health, recovery times, behaviours |
+//! | `systematic` | single faults and pairs at each distinct step of a short run |
 //! | `rows` | text for a terminal, with the tones of its first words |
 //! | `logs` | the lines that the processes of one run print |
 //! | `run` | one run: its inputs, its incidents, its failure, and the shrinker |
@@ -158,6 +159,7 @@ pub mod search;
 mod secrets;
 mod stored;
 mod story;
+mod systematic;
 pub mod table;
 pub mod tally;
 mod template;

@@ -49,7 +49,7 @@ impl Scenario {
     /// Runs the stored cases, then 200 fresh seeds, on the calling thread. While a label of [`goals`](Builder::goals) is missing, it
     /// runs up to 1000. [`time`](Builder::time) sets a budget of time instead. A failure is shrunk on all cores, and stored.
     ///
-    /// If the seeds of a state machine pass, their dense variants follow, with at most three times as many events. In these, the faults
+    /// If the seeds of a state machine pass, their dense variants and the systematic search follow, with at most four times as many events. In these, the faults
     /// of the scenario follow each other without a rest, or many messages are held back.
     ///
     /// Inside `proptest!`, use [`try_check`](Self::try_check): the case that one input stores would not fit the next one.

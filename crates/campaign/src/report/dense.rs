@@ -4,12 +4,14 @@ use sim::Outcome;
 use sim::dense::Cues;
 
 use super::Report;
+use crate::systematic::FaultCoverage;
 
-/// The dense variants of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
+/// The dense variants and the systematic search of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Dense {
     pub(crate) cues: Cues,
-    pub(super) variants: u64,
+    pub(crate) variants: u64,
+    pub(super) systematic: FaultCoverage,
     pub(super) failed: u64,
     pub(super) undecided: u64,
 }
@@ -24,8 +26,13 @@ impl Dense {
         }
     }
 
+    pub(super) fn runs(&self) -> u64 {
+        self.variants + self.systematic.runs()
+    }
+
+    /// Counts only the dense variants, because the runs of the systematic search are no random sample.
     pub(super) fn clean(&self) -> u64 {
-        self.variants - self.failed - self.undecided
+        self.variants.saturating_sub(self.failed + self.undecided)
     }
 
     /// Returns the counts in one line, if any variant has run.
@@ -40,8 +47,18 @@ impl Report {
     /// Adds the report of the variants to that of seeds without a failure. An undecided variant proves no bug, so it fails no test.
     pub(crate) fn take_dense(&mut self, variants: Report) {
         self.dense.variants += variants.seeds + variants.abandoned_seeds();
-        self.dense.failed += variants.failed_seeds();
         self.dense.undecided += variants.without_verdict().map_or(0, |undecided| undecided.runs);
+        self.take_failures(variants);
+    }
+
+    /// The same for the systematic search.
+    pub(crate) fn take_systematic(&mut self, coverage: FaultCoverage, trials: Report) {
+        self.dense.systematic = coverage;
+        self.take_failures(trials);
+    }
+
+    fn take_failures(&mut self, variants: Report) {
+        self.dense.failed += variants.failed_seeds();
         self.wall_time += variants.wall_time;
         (self.failures, self.error) = (variants.failures, variants.error);
     }

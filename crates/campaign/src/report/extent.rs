@@ -8,6 +8,7 @@ use super::silence::RULE_OF_THREE;
 use crate::promise;
 use crate::quantity::{Quantity, counted, in_words};
 use crate::rows::{Row, Tone};
+use crate::systematic::FaultCoverage;
 
 /// The kinds of fault that a line names.
 const KINDS_MAX: usize = 3;
@@ -30,6 +31,7 @@ pub(crate) struct Extent {
     targeted_runs: u64,
     overlapped_runs: u64,
     dense_runs: u64,
+    systematic: FaultCoverage,
     /// What a longer campaign would try, most important first.
     pub(crate) untried: Vec<String>,
     /// The races that no longer campaign would find, because their server has served one request at a time.
@@ -69,6 +71,7 @@ impl Report {
             targeted_runs,
             overlapped_runs: self.tally.overlapped_runs(),
             dense_runs: self.dense.variants,
+            systematic: self.dense.systematic,
             untried: summary.untried.into_iter().chain(of_sweep).chain(self.untried_kinds()).collect(),
             races_untested: summary.out_of_reach,
             lacks_sweep: false,
@@ -103,6 +106,7 @@ impl Extent {
         self.overlapped_runs += other.overlapped_runs;
         self.races_untested = self.races_untested.or(other.races_untested);
         self.dense_runs += other.dense_runs;
+        self.systematic = self.systematic.plus(other.systematic);
         self.rules_out_one_in = self.rules_out_one_in.min(other.rules_out_one_in);
         self
     }
@@ -121,6 +125,7 @@ impl Extent {
             some((self.random_runs, "random run")).map(|runs| runs + &with),
             some((self.targeted_runs, "run")).map(|runs| runs + " with targeted faults"),
             some((self.overlapped_runs, "run")).map(|runs| runs + " with overlapping requests"),
+            self.systematic.text(),
             some((self.dense_runs, "run")).map(|runs| runs + " with denser faults"),
             some((self.stored_cases, "stored case")),
         ];

@@ -262,7 +262,7 @@ impl Report {
 
     /// Returns the number of seeds and variants.
     pub(crate) fn runs(&self) -> u64 {
-        self.seeds + self.dense.variants + self.swept.as_ref().map_or(0, |swept| swept.variants)
+        self.seeds + self.dense.runs() + self.swept.as_ref().map_or(0, |swept| swept.variants)
     }
 
     /// Returns that number with its noun, such as `40 seeds`.

@@ -61,6 +61,7 @@ impl Failed {
         };
         match struck_points(&self.failure.stored.case).join(", and then at ") {
             _ if self.failure.stored.case.mode.overlap.is_some() => format!("by overlapping requests of {of_seed}"),
+            _ if self.failure.stored.case.mode.is_systematic => "by the systematic search".to_owned(),
             _ if is_dense(&self.failure.stored.case) => format!("by the dense variant of {of_seed}"),
             points if points.is_empty() && self.failure.stored.case.mode.is_calm => format!("by {of_seed}"),
             points if points.is_empty() => of_seed,

@@ -6,11 +6,11 @@
 use std::time::Duration;
 
 use sim::dense::{Attack, Cues, variant};
+use sim::prescribes_faults;
 
-use super::{Campaign, Control};
+use super::{Campaign, Control, Variants};
 use crate::environment::DEFAULT_SEEDS;
-use crate::report::{GoalState, Report, Run};
-use crate::run::{RunError, Runs};
+use crate::report::{GoalState, Report};
 use crate::scenario::Scenario;
 
 /// The most events for each seed that the variants with dense faults get. Those with held messages get twice as many. So a slow test
@@ -21,7 +21,7 @@ const EVENTS_PER_SEED_MAX: u64 = 2_500;
 const VARIANTS_PER_SEED_MAX: u64 = 2;
 
 impl Campaign {
-    /// Runs like [`run_with`](Self::run_with), and then the dense variants if the scenario has any.
+    /// Runs like [`run_with`](Self::run_with), and then the systematic search and the dense variants, if the scenario has them.
     pub(crate) fn run_with_dense(&self, scenario: &Scenario, control: Control<'_>) -> Report {
         let attacks = Attack::allowed(scenario.spec(), &self.expansion);
         if attacks.is_empty() || scenario.expected.must_fail.is_some() {
@@ -39,6 +39,10 @@ impl Campaign {
         let events_max = report.seeds * scenario.variant_events.unwrap_or(EVENTS_PER_SEED_MAX);
         // No kind gets more events than all runs before it, so it at most doubles the time. Restarts make the events of the second kind dearer.
         let mut spent = report.events;
+        // The properties of such a scenario may rely on its own faults, or on the absence of others.
+        if deserves_variants(&report) && !prescribes_faults(scenario.spec()) {
+            self.add_systematic_search(scenario, &mut report, events_max, control);
+        }
         for (left, attack) in (1..=attacks.len() as u32).rev().zip(attacks) {
             let time = self.time.map(|time| time.saturating_sub(report.wall_time) / left);
             if !deserves_variants(&report) || time == Some(Duration::ZERO) {
@@ -46,7 +50,7 @@ impl Campaign {
             }
             let (seeds, events) = match attack {
                 Attack::Faults => (report.seeds * VARIANTS_PER_SEED_MAX, spent.min(events_max)),
-                Attack::Reordering => (report.runs(), (spent / 5 * 4).min(2 * events_max)),
+                Attack::Reordering => (report.seeds + report.dense.variants, (spent / 5 * 4).min(2 * events_max)),
             };
             let (seeds, events) = time.is_none().then_some((seeds, events)).unzip();
             let variants =
@@ -57,23 +61,11 @@ impl Campaign {
         report
     }
 
-    pub(super) fn run_dense_variant(&self, runs: Runs<'_>, index: u64, cues: &Cues) -> Result<Run, RunError> {
-        let case = variant(runs.scenario.spec(), self.seed(runs.scenario, index), &self.expansion, cues);
-        self.run_case(runs, self.with_options(case), index, None)
-    }
-
     fn run_dense(&self, scenario: &Scenario, attack: Attack, of_seeds: &Report, control: Control<'_>) -> Report {
-        let (seeds, earlier) = (of_seeds.seeds, of_seeds.runs() - of_seeds.seeds);
-        let text = |count: u64| format!("{}: {seeds} seeds, {} dense variants", scenario.name(), earlier + count);
-        let phase = control.watchdog.progress().main_phase(text(0));
-        let of_variants = Control {
-            dense: Some(&Cues { attack, ..of_seeds.dense.cues.clone() }),
-            is_enough: &|_| false,
-            progress: &|report| phase.update(|| text(report.seeds)),
-            seed_time: &|elapsed| (control.seed_time)(of_seeds.wall_time + elapsed),
-            ..control
-        };
-        self.run_with(scenario, of_variants)
+        let cues = Cues { attack, ..of_seeds.dense.cues.clone() };
+        let case = |index| variant(scenario.spec(), self.seed(scenario, index), &self.expansion, &cues);
+        let done = |count| format!("{} dense variants", of_seeds.dense.variants + count);
+        self.run_variants(scenario, Variants { case: &case, name: "its dense variant" }, of_seeds, &done, control)
     }
 }
 

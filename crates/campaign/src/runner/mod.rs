@@ -6,7 +6,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `fresh`, `proposed`, `dense` | one strategy each: the source of the case that runs at an index |
+//! | `fresh`, `proposed`, `dense`, `systematic` | one strategy each: the source of the case that runs at an index |
 //! | `queue` | the order of the runs |
 //! | `worker`, `witness` | the threads, and the check of the idle cores that help |
 //! | `shard` | the parts of a campaign, and their merge |
@@ -16,6 +16,7 @@ mod fresh;
 mod proposed;
 mod queue;
 mod shard;
+mod systematic;
 mod witness;
 mod worker;
 
@@ -25,7 +26,6 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use sim::dense::Cues;
 use sim::sweep::{PointLog, is_variant};
 use sim::{Case, Expansion, RunOptions, Seed};
 
@@ -84,8 +84,8 @@ pub(crate) struct Control<'a> {
     pub(crate) is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
     /// Whether no further seed starts at this time of the campaign. Those in flight still count.
     pub(crate) ends_early: &'a (dyn Fn(&Report, Duration) -> bool + Sync),
-    /// With cues, the dense variant of each seed runs in its place.
-    pub(crate) dense: Option<&'a Cues>,
+    /// These run in place of the seeds.
+    pub(crate) variants: Option<Variants<'a>>,
     /// Whether variants strike the points of the seeds.
     pub(crate) sweeps: bool,
     /// The stored case to whose fault that sweep is confined.
@@ -105,6 +105,15 @@ pub(crate) struct Control<'a> {
     pub(crate) on_abandoned: &'a (dyn Fn(Seed, &str) + Sync),
 }
 
+/// The cases of a further campaign, which follows the seeds of a state machine.
+#[derive(Clone, Copy)]
+pub(crate) struct Variants<'a> {
+    /// Returns the case at an index.
+    case: &'a (dyn Fn(u64) -> Case + Sync),
+    /// Their name in a message, such as "its dense variant".
+    name: &'static str,
+}
+
 impl<'a> Control<'a> {
     pub(crate) fn new(watchdog: &'a Watchdog, stop: &'a AtomicBool) -> Control<'a> {
         Control {
@@ -112,7 +121,7 @@ impl<'a> Control<'a> {
             stop,
             is_enough: &|_| false,
             ends_early: &|_, _| false,
-            dense: None,
+            variants: None,
             sweeps: false,
             focus: None,
             swept_before: &[],
@@ -194,7 +203,10 @@ impl Campaign {
         let mut report = queue.into_inner().unwrap_or_else(PoisonError::into_inner).into_report();
         drop(boots);
         if let Some(witness) = witness.get() {
-            let again = |index, learned: &_| self.run_fresh(runs, index, learned, None);
+            let again = |index, learned: &_| match control.variants {
+                Some(variants) => self.run_variant(runs, variants, index),
+                None => self.run_fresh(runs, index, learned, None),
+            };
             let repeats = |Failed { failure, index, .. }: &Failed| {
                 let again = match &failure.stored.case {
                     case if is_variant(case) => self.run_case(runs, case.clone(), *index, None),
@@ -229,6 +241,31 @@ impl Campaign {
     pub(crate) fn with_options(&self, mut case: Case) -> Case {
         (case.unbounded, case.ignored_properties) = (self.unbounded, self.ignored_properties.clone());
         case
+    }
+
+    fn run_variant(&self, runs: Runs<'_>, variants: Variants<'_>, index: u64) -> Result<Run, RunError> {
+        self.run_case(runs, self.with_options((variants.case)(index)), index, None)
+    }
+
+    /// Runs a further campaign after the seeds. `done` words its progress for a number of runs.
+    fn run_variants(
+        &self,
+        scenario: &Scenario,
+        variants: Variants<'_>,
+        of_seeds: &Report,
+        done: &(dyn Fn(u64) -> String + Sync),
+        control: Control<'_>,
+    ) -> Report {
+        let text = |count| format!("{}: {} seeds, {}", scenario.name(), of_seeds.seeds, done(count));
+        let phase = control.watchdog.progress().main_phase(text(0));
+        let of_variants = Control {
+            variants: Some(variants),
+            is_enough: &|_| false,
+            progress: &|report| phase.update(|| text(report.seeds)),
+            seed_time: &|elapsed| (control.seed_time)(of_seeds.wall_time + elapsed),
+            ..control
+        };
+        self.run_with(scenario, of_variants)
     }
 
     /// Runs a case that comes from the seed at an index. With a log, the run has a survey for the search.

@@ -9,7 +9,7 @@ use sim::sweep::PointLog;
 
 use super::queue::{NoRun, Queue, Task};
 use super::witness::Witness;
-use super::{Campaign, Control};
+use super::{Campaign, Control, Variants};
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
@@ -75,11 +75,14 @@ impl<'b> Worker<'_, 'b> {
         if let (Some(witness), Ok(run), None) = (witness, &run, &proposal) {
             witness.get_or_init(|| Witness::of(index, run));
         }
-        let seed = || self.campaign.seed(scenario, index);
+        let seed = || match self.control.variants {
+            Some(variants) => (variants.case)(index).seed,
+            None => self.campaign.seed(scenario, index),
+        };
         let with_place = |reason: String| match &proposal {
             Some(proposal) => format!("{reason}, {}", proposal.place),
-            None if self.control.dense.is_some() => {
-                format!("{reason}, in its dense variant; the base {} repeats the campaign", self.campaign.base)
+            None if let Some(Variants { name, .. }) = self.control.variants => {
+                format!("{reason}, in {name}; the base {} repeats the campaign", self.campaign.base)
             }
             None => reason,
         };
@@ -120,8 +123,8 @@ impl<'b> Worker<'_, 'b> {
         if let Some(proposal) = proposal {
             return campaign.run_proposed(runs, boots, proposal);
         }
-        if let Some(cues) = self.control.dense {
-            return campaign.run_dense_variant(runs, index, cues);
+        if let Some(variants) = self.control.variants {
+            return campaign.run_variant(runs, variants, index);
         }
         let log = || self.sweeps.then(|| Arc::new(PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO)));
         let run = |runs: &Runs<'_>| campaign.run_fresh(*runs, index, &sim::Learned::default(), log());

@@ -67,9 +67,10 @@ impl Sweeps {
     }
 }
 
-/// Whether a case is a dense variant or has a fault that the sweep has added, so that its seed does not expand to it.
+/// Whether a case is a dense variant, comes from the systematic search, or has a fault that the sweep has added, so that its seed does not expand to it.
 pub fn is_variant(case: &Case) -> bool {
     is_dense(case)
+        || case.mode.is_systematic
         || case.mode.is_calm
         || case.mode.awaited_request.is_some()
         || case.plan.items.iter().any(|item| is_swept(item) || ids::SEQUELS.contains(&item.id))

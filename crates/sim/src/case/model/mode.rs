@@ -16,6 +16,9 @@ pub struct Mode {
     /// The case comes from the dense variant of its seed. This does not change a run.
     #[serde(skip_serializing_if = "is_default")]
     pub dense: Option<Attack>,
+    /// Whether the case comes from the systematic search. This does not change a run.
+    #[serde(rename = "systematic", skip_serializing_if = "is_default")]
+    pub is_systematic: bool,
     /// Whether the case comes from the calm run of a sweep. Its load may then end early.
     #[serde(rename = "from_calm_run", skip_serializing_if = "is_default")]
     pub is_calm: bool,
