@@ -27,11 +27,11 @@ const RULES: &str = "\
 Each rule has one of the chosen mutants, and the median seeds until a campaign finds it. A test fails if a rule has no measured mutant,
 or if no rule's mutant lists one of the safety properties.
 
-`cargo xtask fuzz '*'` divides 30 s among 17 scenarios, and keeps a third for runs with denser faults. On two cores, the seeds of one scenario get 2.35 CPU seconds.
+`cargo xtask fuzz '*'` divides 30 s among 17 scenarios, and keeps a third for the systematic search and the runs with denser faults. On two cores, the seeds of one scenario get 2.35 CPU seconds.
 A mutant counts as found by this *default campaign* if its median is at most 1.3 million events. On an AMD EPYC, `cargo xtask fuzz SCENARIO --events 1300000 --jobs 1` takes
 0.9 to 2.3 CPU seconds in the scenarios of `raft`, `kv` and `ring`, and 3.4 in `store`. The bases differ widely, so a single campaign can miss such a mutant.
 
-`cargo xtask fuzz` runs fewer scenarios, so each gets about 3 million events on two cores of an Intel Xeon. Five such campaigns, with the bases 101 to 105, all find each mutant below.
+`cargo xtask fuzz` runs fewer scenarios, so each gets about 3 million events on two cores of an Intel Xeon. Five such campaigns, with the bases 101 to 105, all find each mutant below. So do the bases 301 to 305 on an AMD EPYC.
 We improved checkers and workloads with these mutants at hand. The rows of K15, K17 and P107 in the results are older than that.
 
 | mutant | median events in the failing scenario | most |
@@ -47,6 +47,26 @@ No scenario has the following guarantees of `ring`, so only its own tests check 
 ";
 
 const CHOSEN: &str = "\
+## The systematic search
+
+[The systematic search](../reference/plans.md#the-systematic-search) and the seeds each ran alone on 140 mutants of `raft` and `kv`, in the first scenario of each mutant, from three bases.
+Within 500,000 events, the median run of the seeds finds 127 mutants, and that of the search 72. But the search needs fewer events for 20 mutants, so a campaign has both.
+
+| mutant | median events of the search | of the seeds |
+|---|--:|--:|
+| P77 | 157 | 5,814 |
+| P56 | 10,844 | 223,775 |
+| K11 | 337 | 6,688 |
+| P35 | 929 | 18,336 |
+| P79 | 153 | 1,754 |
+
+From one base, a pair of faults showed K15 after 150,000 events, while the median of the seeds is above 1.5 million.
+
+## Shrinking
+
+One campaign for each of 214 chosen mutants, with the base 211 and 9 million events, found 208 of them. Within the default time on two cores of an AMD EPYC, **201 of these 208** shrank to at most five faults.
+P05 and Z07 kept 6, P98 7, S09 10, K15 11, K06 16, and S12 19.
+
 ## Chosen mutants
 
 These mutants are model-chosen, and many imitate published bugs.
@@ -55,7 +75,7 @@ These mutants are model-chosen, and many imitate published bugs.
   properties within 20 million events. The totals leave out mutants that no scenario can show.
 - A hash of the id *holds out* a third of the mutants. We tune workloads and checkers only on the others, except for [the five mutants above](#safety-rules) and the four misses below.
 - U01 to U20 imitate fixed bugs of etcd's Raft, openraft and HashiCorp's Raft, and were chosen before any was tried. With the base 1 and 3 s for each scenario of Raft,
-  the first campaign found **16 of these 20**. It missed U01, U03, U04 and U17. `read_quorum` now finds U01 within a few dozen seeds. The table below does not count them, nor K30 and K31.
+  the first campaign found **16 of these 20**. It missed U01, U03, U04 and U17. With the checks that we added for these four, `read_quorum` finds U01, and `declared_limits` the others. The table below does not count them, nor K30 and K31.
 - The *control* runs the sources without a mutant, to detect false alarms. Each scenario runs ten times the median number of seeds of the
   slowest mutant that was measured with it.
 - Each row of the results names its commit.

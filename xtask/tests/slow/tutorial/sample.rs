@@ -23,7 +23,9 @@ fn is_stable(line: &str) -> bool {
 /// Neither is "cut short": a slow machine shrinks less within the time limit.
 fn words(line: &str) -> Vec<&str> {
     let line = line.strip_suffix(", cut short)").unwrap_or(line);
-    let words = line.split(|character: char| !character.is_ascii_alphabetic());
+    // The seeds decide whether the budget of the systematic search reaches pairs, and a second short run.
+    let parts = line.split(", ").filter(|part| !part.contains(" single faults "));
+    let words = parts.flat_map(|part| part.split(|character: char| !character.is_ascii_alphabetic()));
     words.filter(|word| word.len() > 3 && !word.bytes().all(|letter| letter.is_ascii_hexdigit())).collect()
 }
 
