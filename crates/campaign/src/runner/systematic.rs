@@ -12,7 +12,7 @@ use crate::run::Runs;
 use crate::scenario::Scenario;
 use crate::systematic::Trials;
 
-/// The seeds get this many events for each one of the search. They find far more bugs.
+/// The search plans the events of the seeds divided by this number, because the seeds find more bugs.
 const EVENTS_OF_SEEDS: u64 = 6;
 
 /// A long campaign gains more from further seeds, and the planned trials take memory.
@@ -27,7 +27,7 @@ impl Campaign {
         events_max: u64,
         control: Control<'_>,
     ) {
-        // Each kind of dense variant gets as much, and what the search leaves.
+        // The search may take a third of the remaining time. The dense variants share the rest.
         let time = self.time.map(|time| time.saturating_sub(report.wall_time) / 3);
         let (started, runs) = (Stopwatch::start(), Runs::new(scenario, control.watchdog));
         let run = |case: &Case, trace: &mut dyn FnMut(&Record)| {

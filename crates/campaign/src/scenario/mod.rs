@@ -251,7 +251,7 @@ pub fn with_baseline_memo(scenario: Scenario, memo: Memo) -> Scenario {
     Scenario { baseline_memo: Some(memo), ..scenario }
 }
 
-/// Sets the most events for each seed that the dense variants of a scenario get.
+/// Sets the most events for each seed that the dense variants of a scenario get. The systematic search has the same limit.
 pub fn with_variant_events(scenario: Scenario, events_per_seed: u64) -> Scenario {
     Scenario { variant_events: Some(events_per_seed), ..scenario }
 }

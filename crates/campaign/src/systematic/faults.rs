@@ -4,9 +4,9 @@ use sim::{Case, Channel, Expansion, Fate, Fault, FaultKind, Item, NodeId, Spec, 
 
 use super::steps::Step;
 
-/// A node returns before its peers miss it.
+/// The length of a short fault. The node returns before its peers time out.
 const SHORT_NS: u64 = 1_000_000;
-/// Most timeouts end before the fault does.
+/// The length of a long fault, which exceeds most timeouts.
 const LONG_NS: u64 = 1_000_000_000;
 
 /// What a scenario allows the search to inject.
@@ -28,7 +28,7 @@ impl Catalogue {
     /// Returns the faults at a step of a case.
     pub(super) fn at(&self, step: &Step, case: &Case) -> Vec<Item> {
         let (kinds, has_blackouts) = (&self.kinds, self.has_blackouts);
-        // Items come before the steps of their time.
+        // A fault with the time of the step would be injected before that step.
         let after = Time::from_nanos(step.time.as_nanos() + 1);
         let item = |fault, target| Item::at(after, fault, target);
         let mut items = Vec::new();

@@ -29,7 +29,7 @@ const OPERATIONS: u32 = 8;
 /// The time until the heal. It leaves room for two long faults.
 const SAFETY: Duration = Duration::from_secs(2);
 
-/// An event with a trace takes as long as this many without one.
+/// The estimated cost of a traced event, in untraced events.
 const TRACE_COST: u64 = 8;
 
 /// Runs a case with a trace. Returns none after an error, or if the time is over.
@@ -79,13 +79,13 @@ impl Trials {
         trials
     }
 
-    /// Returns whether there is room for a further one.
+    /// Plans the trials of one baseline. Returns whether the budget allows another baseline.
     fn add_baseline(&mut self, baseline: &Case, catalogue: &Catalogue, run: &TracedRun<'_>, events_max: u64) -> bool {
         let mut seen = BTreeSet::new();
         let mut faults_after = |first: &[Item]| {
             let from = first.first().map_or(Time::ZERO, |item| item.when.time);
             let mut steps = NewSteps::new(&mut seen, from..baseline.plan.heal.at_ns);
-            // Such a run is a trial too, and the campaign reports its error.
+            // After an error or a timeout, the whole budget counts as spent, so that planning stops.
             let Some(outcome) = run(&with_faults(baseline, first), &mut |record| steps.take(record)) else {
                 return (events_max, Vec::new());
             };
@@ -101,9 +101,9 @@ impl Trials {
         self.baselines.push(baseline.clone());
         self.trials.push((position, Vec::new()));
         self.trials.extend(singles.iter().map(|item| (position, vec![item.clone()])));
-        // The budget seldom reaches all of them, and neighbours reveal the same steps.
+        // The budget seldom covers all single faults, and adjacent ones lead to the same steps. So the hash shuffles them.
         singles.sort_by_cached_key(content_hash);
-        // Other knobs tell as much as further pairs.
+        // The limit on pairs leaves budget for baselines with other knobs.
         let end = self.trials.len() + singles.len();
         for first in &singles {
             if self.trials.len() >= end || self.events >= events_max {
@@ -143,7 +143,7 @@ impl FaultCoverage {
         self.short_runs + self.single_faults + self.pairs
     }
 
-    /// Adds the search of another scenario or shard.
+    /// Adds the search of another scenario.
     #[cfg(feature = "cli")]
     pub(crate) fn plus(self, other: FaultCoverage) -> FaultCoverage {
         FaultCoverage {

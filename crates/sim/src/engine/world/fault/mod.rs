@@ -90,8 +90,8 @@ impl Fault {
     }
 }
 
-/// Prints `at 1.250s crash n2 for 43ms`, `on elected(n3)#1 crash n2 before effects` or `in the 3rd sync of n1 crash it`. All reports
-/// use this form.
+/// Prints `at 1.250s crash n2 for 43ms`, `on elected(n3)#1 crash n2 before effects` or `in the 3rd sync of n1 crash it`. Plans and traces
+/// use this form, and explanations use [`Wording::described`].
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write(f, &Wording::default(), true)
